@@ -310,6 +310,12 @@ Co<void> ActiveController::expire() {
       return planner_.expireHidden(now);
     });
   }
+  if (isLeading_ && !decided_->keptTopics().empty()) {
+    std::ignore = co_await decide([&](Now now) {
+      now.wall = wall;
+      return planner_.expireKeptTopics(now);
+    });
+  }
 }
 
 // Apart from watch(), because fencing must not wait for a hand-over.
@@ -414,6 +420,8 @@ struct ActiveController::Dispatch {
   Answer operator()(const AlterHiddenRequest& r) const { return plan(&Planner::alterHidden, r); }
   Answer operator()(const RestoreRecordsRequest& r) const { return plan(&Planner::restoreRecords, r); }
   Answer operator()(const EraseRecordsRequest& r) const { return plan(&Planner::eraseRecords, r); }
+  Answer operator()(const RestoreKeptTopicRequest& r) const { return plan(&Planner::restoreKeptTopic, r); }
+  Answer operator()(const EraseKeptTopicsRequest& r) const { return plan(&Planner::eraseKeptTopics, r); }
   Answer operator()(const AlterLinkRequest& r) const { return plan(&Planner::alterLink, r); }
   Answer operator()(const RestoreTopicRequest& r) const { return plan(&Planner::restoreTopic, r); }
   Answer operator()(const ElectLeadersRequest& r) const { return self.electLeaders(r, ticket); }

@@ -36,6 +36,12 @@ RecordsRestore planRestore(const metadata::Hidden* hidden, WallMs since, Offset 
 }
 
 Result<void> checkNothingKept(const metadata::Image& image) {
+  if (!image.keptTopics().empty()) {
+    return failure(Error::invalidUpdateVersion,
+                   "{0} cannot be lowered while the deleted topic {1} is kept. Run mq topic erase-deleted {1}, or set "
+                   "log.restore.window.ms=0.",
+                   metadata::kClusterVersion, image.keptTopics().begin()->second->topic->name);
+  }
   for (const auto& [id, hidden] : image.allHidden()) {
     if (hidden->isRemoved()) continue;
     return failure(Error::invalidUpdateVersion,

@@ -55,11 +55,6 @@ bool isMoreComplete(const ReplicaLog& one, const ReplicaLog& other, const Partit
   return oneLacks != otherLacks ? otherLacks : contentOf(one, rules) > contentOf(other, rules);
 }
 
-bool isBetter(const ReplicaLog& one, const ReplicaLog& other, const PartitionRules& rules) {
-  if (!rules.wasTiered && (hasOutlived(one, other) || hasOutlived(other, one))) return hasOutlived(one, other);
-  return rankOf(one) != rankOf(other) ? rankOf(one) > rankOf(other) : isMoreComplete(one, other, rules);
-}
-
 // Whether a later leader has written other records at the offsets of `earlier`, of which none is known to be committed.
 // The replica of `earlier` may have led again since, and committed its own without writing in a new epoch.
 bool onlyContradicts(const ReplicaLog& log, const ReplicaLog& earlier) {
@@ -134,6 +129,11 @@ void electBestCandidate(Partition& partition, const TopicIdPartition& id, const 
 
 }  // namespace
 
+bool isBetterLog(const ReplicaLog& one, const ReplicaLog& other, const PartitionRules& rules) {
+  if (!rules.wasTiered && (hasOutlived(one, other) || hasOutlived(other, one))) return hasOutlived(one, other);
+  return rankOf(one) != rankOf(other) ? rankOf(one) > rankOf(other) : isMoreComplete(one, other, rules);
+}
+
 const ReplicaLog* reportOf(const ReplicaLogs& logs, NodeId node, const TopicIdPartition& id, LeaderEpoch epoch) {
   auto broker = logs.find(node);
   if (broker == logs.end()) return nullptr;
@@ -162,7 +162,7 @@ Result<std::string> electBestLog(Partition& partition, const TopicIdPartition& i
   const bool hasFirstReturned = isBackAfterCrash(partition, best.node);
   for (const ReportedLog& one : live) {
     if (hasFirstReturned && onlyContradicts(*one.log, *live.front().log)) continue;
-    if (isBetter(*one.log, *best.log, rules)) best = one;
+    if (isBetterLog(*one.log, *best.log, rules)) best = one;
   }
   std::string loss = describeLoss(partition, best, live);
   markDiverged(partition);

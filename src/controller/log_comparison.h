@@ -22,6 +22,9 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
 Result<std::string> electBestLog(metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
                                  const Elections::Judge& judge, const PartitionRules& rules);
 
+// Whether `one` should lead rather than `other`.
+bool isBetterLog(const ReplicaLog& one, const ReplicaLog& other, const PartitionRules& rules);
+
 // Null unless the broker has reported this log in that leader epoch.
 const ReplicaLog* reportOf(const ReplicaLogs& logs, NodeId node, const TopicIdPartition& id, LeaderEpoch epoch);
 

@@ -143,6 +143,12 @@ Result<void> checkReplicas(const Placement& placement, const std::vector<NodeId>
   return {};
 }
 
+Failure nameCollision(std::string_view name, std::string_view other) {
+  return failure(Error::invalidTopicException,
+                 "Topic '{}' collides with existing topic: {} ('.' and '_' are one character in metric names).", name,
+                 other);
+}
+
 // The topics of one CreateTopics as they come to be: later ones see earlier ones.
 class TopicMaker {
  public:
@@ -175,7 +181,8 @@ class TopicMaker {
     created.partitions = static_cast<int32_t>(placed->size());
     created.replicationFactor = static_cast<int16_t>(placed->front().size());
     std::vector<Record> item;
-    item.push_back(TopicRecord{created.id, topic.name, {}});
+    const bool isTimed = now_.image.level(metadata::kClusterVersion) >= metadata::kClusterVersionRestore;
+    item.push_back(TopicRecord{created.id, topic.name, isTimed ? now_.wall.value() : 0, {}});
     item.push_back(partitionsRecord(now_.image, created.id, 0, *placed));
     for (auto& [name, value] : created.configs)
       item.push_back(configRecord({ResourceType::topic, topic.name}, name, value));
@@ -187,17 +194,9 @@ class TopicMaker {
 
  private:
   Result<void> checkName(const std::string& name) const {
-    if (auto ok = checkTopicName(name); !ok) return ok.failure();
-    if (name == "__cluster_metadata")
-      return failure(Error::invalidRequest, "Creation of internal topic {} is prohibited.", name);
-    if (now_.image.topic(name)) return failure(Error::topicAlreadyExists, "Topic '{}' already exists.", name);
-    std::string other;
-    if (auto topic = now_.image.collidingTopic(name)) other = topic->name;
-    if (auto made = made_.find(metadata::metricName(name)); made != made_.end()) other = made->second;
-    if (other.empty()) return {};
-    return failure(Error::invalidTopicException,
-                   "Topic '{}' collides with existing topic: {} ('.' and '_' are one character in metric names).", name,
-                   other);
+    if (auto ok = checkFreeTopicName(now_.image, name); !ok) return ok;
+    const auto made = made_.find(metadata::metricName(name));
+    return made == made_.end() ? Result<void>() : nameCollision(name, made->second);
   }
 
   Result<std::vector<std::vector<NodeId>>> place(const NewTopic& topic, const config::Overrides& configs) {
@@ -279,6 +278,15 @@ Result<void> checkTopicName(std::string_view name) {
   return {};
 }
 
+Result<void> checkFreeTopicName(const Image& image, const std::string& name) {
+  if (auto ok = checkTopicName(name); !ok) return ok;
+  if (name == "__cluster_metadata")
+    return failure(Error::invalidRequest, "Creation of internal topic {} is prohibited.", name);
+  if (image.topic(name)) return failure(Error::topicAlreadyExists, "Topic '{}' already exists.", name);
+  const TopicRef other = image.collidingTopic(name);
+  return other ? nameCollision(name, other->name) : Result<void>();
+}
+
 Uuid newId(Prng& random) {
   for (;;) {
     Uuid id = random.uuid();
@@ -330,7 +338,7 @@ Plan<EnsureTopicsResponse> Planner::ensureTopics(Now now, const EnsureTopicsRequ
 Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequest& request) const {
   Plan<DeleteTopicsResponse> plan;
   Records records(now);
-  bool enabled = effective(now.image).settings().deleteTopics;
+  const config::BrokerSettings settings = effective(now.image).settings();
   auto names = countOf(request.topics, [](const TopicSelector& t) { return std::string_view(t.name); });
   auto ids = countOf(request.topics, [](const TopicSelector& t) { return t.id; });
   std::set<std::pair<std::string_view, TopicId>> answered;
@@ -358,16 +366,18 @@ Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequ
       answer.name = topic->name;
       answer.id = topic->id;
       if (asked[topic->id] > 1) return failure(Error::invalidRequest, "The topic was given both by name and by id.");
-      if (!enabled) return failure(Error::topicDeletionDisabled, "Topic deletion is disabled (delete.topic.enable).");
+      if (!settings.deleteTopics)
+        return failure(Error::topicDeletionDisabled, "Topic deletion is disabled (delete.topic.enable).");
       const metadata::LinkedTopicRef linked = now.image.links().topic(topic->id);
       if (linked && linked->isCopy() && linked->fence != metadata::SourceFence::none)
         return failure(Error::policyViolation,
                        "The promotion of {} has not finished, so its source would stay fenced. Promote or return it "
                        "first. Without a source, promote it with --force; see: mq help migration",
                        topic->name);
-      std::vector<Record> item = tierRecordsForDeletion(now.image, *topic);
+      const std::optional<Record> kept = recordKeepingTopic(now, settings, *topic);
+      std::vector<Record> item = kept ? std::vector<Record>() : tierRecordsForDeletion(now.image, *topic);
       if (auto name = linkRecordForDeletion(now.image, *topic)) item.push_back(std::move(*name));
-      item.emplace_back(metadata::RemoveTopicRecord{topic->id, {}});
+      item.push_back(kept.value_or(metadata::RemoveTopicRecord{topic->id, {}}));
       return records.add(std::move(item), false);
     }();
     plan.response.topics.push_back(std::move(answer));

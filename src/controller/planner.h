@@ -106,6 +106,11 @@ class Planner {
   Plan<Result<void>> eraseRecords(Now now, const EraseRecordsRequest& request) const;
   Plan<std::monostate> expireHidden(Now now) const;
 
+  // kept_topics.cc: deleted topics.
+  Plan<Result<void>> restoreKeptTopic(Now now, const RestoreKeptTopicRequest& request) const;
+  Plan<Result<void>> eraseKeptTopics(Now now, const EraseKeptTopicsRequest& request) const;
+  Plan<std::monostate> expireKeptTopics(Now now) const;
+
   // planner_link.cc
   Plan<Result<void>> alterLink(Now now, const AlterLinkRequest& request) const;
 
@@ -129,8 +134,13 @@ Failure noSpace();
 // Keeps the name of a promoted topic, so that its link does not copy it again.
 std::optional<metadata::Record> linkRecordForDeletion(const metadata::Image& image, const metadata::Topic& topic);
 
+// The record that deletes a topic and keeps it. nullopt: this one is not kept.
+std::optional<metadata::Record> recordKeepingTopic(const Now& now, const config::BrokerSettings& settings,
+                                                   const metadata::Topic& topic);
+
 // Kafka's rules; the message says which one is broken.
 Result<void> checkTopicName(std::string_view name);
+Result<void> checkFreeTopicName(const metadata::Image& image, const std::string& name);  // also that no topic has it
 
 // Not the nil id, nor one that begins with a dash and so looks like an option on a command line.
 Uuid newId(Prng& random);

@@ -86,12 +86,14 @@ std::vector<metadata::Record> tierRecordsForSettings(const metadata::Image& imag
 }
 
 std::vector<metadata::Record> tierRecordsForDeletion(const metadata::Image& image, const metadata::Topic& topic) {
-  const auto first = image.tierHeads().lowerBound(TopicIdPartition{topic.id, 0});
-  const bool hasHead = first != image.tierHeads().end() && first->first.topic == topic.id;
-  if (!hasHead && !isTieredTopic(*image.topicConfigs(topic.name))) return {};
-  metadata::TierPurgeRecord purge{topic.id, topic.name, false, {}, {}};
-  for (int32_t index = 0; index < topic.partitionCount(); ++index)
-    purge.sequences.push_back(image.tierHead({topic.id, index})->sequence);
+  return tierRecordsForErasure(image.stateOf(image.topic(topic.id)));
+}
+
+std::vector<metadata::Record> tierRecordsForErasure(const metadata::KeptTopic& kept) {
+  if (kept.tierHeads.empty() && !isTieredTopic(*kept.configs)) return {};
+  metadata::TierPurgeRecord purge{kept.topic->id, kept.topic->name, false, {}, {}};
+  for (int32_t index = 0; index < kept.topic->partitionCount(); ++index)
+    purge.sequences.push_back(kept.tierHeads.contains(index) ? kept.tierHeads.at(index)->sequence : 0);
   return {std::move(purge)};
 }
 
@@ -140,7 +142,7 @@ Plan<CreateTopicsResponse> Planner::restoreTopic(Now now, const RestoreTopicRequ
     plan.records.clear();
     return plan;
   }
-  if (now.image.topic(request.id) || now.image.wasDeleted(request.id)) {
+  if (now.image.knowsId(request.id)) {
     created = failure(Error::invalidRequest, "the topic id {} has been used before", request.id);
     plan.records.clear();
     return plan;

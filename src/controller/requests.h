@@ -16,6 +16,7 @@
 #include "metadata/image.h"
 #include "metadata/store_claim.h"
 #include "raft/types.h"
+#include "storage/kept_folder.h"
 #include "storage/options.h"
 
 namespace mq::controller {
@@ -340,6 +341,25 @@ struct EraseRecordsRequest {
   TopicId topic;
 };
 
+// The logs that a broker keeps of one deleted topic.
+struct KeptReport {
+  NodeId broker = kNoNode;
+  int64_t brokerEpoch = -1;
+  std::vector<storage::KeptCopy> copies = {};
+};
+// Makes a kept topic live again (kept_topics.h). It is refused if records are missing, unless it accepts that.
+struct RestoreKeptTopicRequest {
+  TopicId id;
+  std::string name = {};  // empty: the one that it had
+  bool keepsAll = false;  // its retention becomes unlimited
+  bool acceptsLoss = false;
+  std::vector<KeptReport> reports = {};
+};
+// Topics that are not kept are skipped.
+struct EraseKeptTopicsRequest {
+  std::vector<TopicId> topics;
+};
+
 // ElectLeaders (KIP-460).
 struct ElectLeadersRequest {
   std::vector<TopicPartition> partitions;
@@ -501,13 +521,13 @@ struct AlterLinkRequest {
 
 // All of them as one, for the way to the controller of another node.
 struct AllocateProducerIdsRequest {};
-using Request =
-    std::variant<CreateTopicsRequest, DeleteTopicsRequest, CreatePartitionsRequest, AlterConfigsRequest,
-                 UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
-                 BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
-                 UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest, WithdrawReplicasRequest,
-                 NodeSettings, AlterTierRequest, RestoreTopicRequest, AlterSecurityRequest, AlterLinkRequest,
-                 AlterHiddenRequest, RestoreRecordsRequest, EraseRecordsRequest>;
+using Request = std::variant<CreateTopicsRequest, DeleteTopicsRequest, CreatePartitionsRequest, AlterConfigsRequest,
+                             UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
+                             BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
+                             UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest,
+                             WithdrawReplicasRequest, NodeSettings, AlterTierRequest, RestoreTopicRequest,
+                             AlterSecurityRequest, AlterLinkRequest, AlterHiddenRequest, RestoreRecordsRequest,
+                             EraseRecordsRequest, RestoreKeptTopicRequest, EraseKeptTopicsRequest>;
 using Response =
     std::variant<CreateTopicsResponse, DeleteTopicsResponse, CreatePartitionsResponse, AlterConfigsResponse,
                  EnsureTopicsResponse, ProducerIdBlock, RegisteredBroker, BrokerState, AlterPartitionsResponse,

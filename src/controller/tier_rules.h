@@ -17,5 +17,6 @@ Result<void> checkTierSettings(const metadata::Image& image, const config::Broke
 std::vector<metadata::Record> tierRecordsForSettings(const metadata::Image& image, std::string_view name,
                                                      const metadata::Configs& next);
 std::vector<metadata::Record> tierRecordsForDeletion(const metadata::Image& image, const metadata::Topic& topic);
+std::vector<metadata::Record> tierRecordsForErasure(const metadata::KeptTopic& kept);
 
 }  // namespace mq::controller

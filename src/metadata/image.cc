@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/saturating.h"
 #include "metadata/link_records.h"
 #include "metadata/record.h"
 #include "metadata/security_records.h"
@@ -36,6 +37,7 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->diverged = toNodes(from.diverged);
   partition->absentDirectories = decodeAbsentDirectories(from.absentDirectories);
   partition->away = toNodes(from.away);
+  partition->restoredEpoch = LeaderEpoch(from.restoredEpoch);
   return partition;
 }
 
@@ -84,6 +86,23 @@ void listHidden(Delta& delta, const Image& before, const Image& after, const std
   for (const TopicId& id : topics)
     if (after.topic(id) && !isSameValue(before.formerRetention(id), after.formerRetention(id)))
       delta.formerRetentions.push_back(id);
+}
+
+void listKept(Delta& delta, const Image& before, const Image& after, const std::set<TopicId>& candidates) {
+  for (const TopicId& id : candidates)
+    if ((before.keptTopic(id) == nullptr) != (after.keptTopic(id) == nullptr)) delta.keptTopics.push_back(id);
+}
+
+void addRecordsOf(const Topic& topic, std::vector<Record>& records) {
+  records.push_back(TopicRecord{topic.id, topic.name, topic.created.value(), {}});
+  for (size_t first = 0; first < topic.partitions.size(); first += kPartitionsPerRecord) {
+    PartitionsRecord partitions;
+    partitions.topicId = topic.id;
+    partitions.first = static_cast<int32_t>(first);
+    for (size_t i = first; i < std::min(first + kPartitionsPerRecord, topic.partitions.size()); ++i)
+      partitions.partitions.push_back(recordOf(*topic.partitions[i]));
+    records.push_back(std::move(partitions));
+  }
 }
 
 }  // namespace
@@ -154,6 +173,27 @@ HiddenRef Image::hidden(const TopicIdPartition& id) const {
   return found ? *found : nullptr;
 }
 
+KeptTopicRef Image::keptTopic(const TopicId& id) const {
+  const KeptTopicRef* found = keptTopics_.find(id);
+  return found ? *found : nullptr;
+}
+
+KeptTopic Image::stateOf(const TopicRef& topic) const {
+  KeptTopic state;
+  state.topic = topic;
+  state.configs = configs({ResourceType::topic, topic->name});
+  for (int32_t i = 0; i < topic->partitionCount(); ++i) {
+    const TopicIdPartition id{topic->id, i};
+    if (const TierHeadRef* head = tierHeads_.find(id)) state.tierHeads[i] = *head;
+    if (const HiddenRef* found = hidden_.find(id)) state.hidden[i] = *found;
+  }
+  return state;
+}
+
+WallMs KeptTopic::expiry(int64_t windowMs) const {
+  return WallMs(saturatingAdd(deleted.value(), retention.ms < 0 ? windowMs : std::min(windowMs, retention.ms)));
+}
+
 bool Image::wasDeleted(const TopicId& id) const {
   return std::find(deletedTopics_->begin(), deletedTopics_->end(), id) != deletedTopics_->end();
 }
@@ -189,6 +229,8 @@ class Applier {
     auto topic = std::make_shared<Topic>();
     topic->id = record.topicId;
     topic->name = record.name;
+    topic->created = WallMs(record.created);
+    forgetKept(record.topicId);
     if (std::string name = metricName(record.name); name.find('_') != name.npos)
       now_->topicsByMetricName_.set(std::move(name), record.topicId);
     put(std::move(topic));
@@ -213,29 +255,19 @@ class Applier {
 
   void operator()(const RemoveTopicRecord& record) {
     remember(record.topicId);
-    auto found = now_->topicsById_.find(record.topicId);
-    if (!found) return;
-    TopicRef topic = *found;
-    for (auto& partition : topic->partitions) count(*partition, -1);
-    now_->partitionCount_ -= topic->partitionCount();
-    for (int32_t i = 0; i < topic->partitionCount() && !now_->tierHeads_.empty(); ++i)
-      now_->tierHeads_.erase(TopicIdPartition{topic->id, i});
-    for (int32_t i = 0; i < topic->partitionCount() && !now_->hidden_.empty(); ++i)
-      now_->hidden_.erase(TopicIdPartition{topic->id, i});
-    now_->formerRetentions_.erase(topic->id);
-    if (now_->links().topic(topic->id)) editLinks().topics.erase(topic->id);
-    now_->topics_.erase(topic->name);
-    now_->topicsById_.erase(topic->id);
-    std::string name = metricName(topic->name);
-    if (auto holder = now_->topicsByMetricName_.find(name); holder && *holder == topic->id)
-      now_->topicsByMetricName_.erase(name);
-    topicsTouched_.insert(topic->id);
-    topicsMade_.erase(topic->id);
-    ConfigResource resource{ResourceType::topic, topic->name};
-    if (now_->configs_.erase(resource)) {
-      configsTouched_.insert(resource);
-      configsMade_.erase(resource);
-    }
+    forgetKept(record.topicId);
+    if (const TopicRef topic = now_->topic(record.topicId)) remove(topic);
+  }
+
+  void operator()(const KeptTopicRecord& record) {
+    const TopicRef topic = now_->topic(record.topicId);
+    if (!topic) return;
+    auto kept = std::make_shared<KeptTopic>(now_->stateOf(topic));
+    kept->deleted = WallMs(record.deleted);
+    kept->retention = {record.retentionMs, record.retentionBytes};
+    now_->keptTopics_.set(topic->id, std::move(kept));
+    keptTouched_.insert(topic->id);
+    remove(topic);
   }
 
   void operator()(const ConfigRecord& record) {
@@ -352,6 +384,7 @@ class Applier {
     delta->security = before_->security_ != now_->security_;
     delta->links = linksMade_ != nullptr;
     listHidden(*delta, *before_, *now_, hiddenTouched_, retentionsTouched_);
+    listKept(*delta, *before_, *now_, keptTouched_);
     return {std::move(now_), std::move(delta)};
   }
 
@@ -369,6 +402,31 @@ class Applier {
     now_->topicsById_.set(topic->id, topic);
     now_->topics_.set(topic->name, topic);
     return editable;
+  }
+  void remove(const TopicRef& topic) {
+    for (auto& partition : topic->partitions) count(*partition, -1);
+    now_->partitionCount_ -= topic->partitionCount();
+    for (int32_t i = 0; i < topic->partitionCount() && !now_->tierHeads_.empty(); ++i)
+      now_->tierHeads_.erase(TopicIdPartition{topic->id, i});
+    for (int32_t i = 0; i < topic->partitionCount() && !now_->hidden_.empty(); ++i)
+      now_->hidden_.erase(TopicIdPartition{topic->id, i});
+    now_->formerRetentions_.erase(topic->id);
+    if (now_->links().topic(topic->id)) editLinks().topics.erase(topic->id);
+    now_->topics_.erase(topic->name);
+    now_->topicsById_.erase(topic->id);
+    std::string name = metricName(topic->name);
+    if (auto holder = now_->topicsByMetricName_.find(name); holder && *holder == topic->id)
+      now_->topicsByMetricName_.erase(name);
+    topicsTouched_.insert(topic->id);
+    topicsMade_.erase(topic->id);
+    ConfigResource resource{ResourceType::topic, topic->name};
+    if (now_->configs_.erase(resource)) {
+      configsTouched_.insert(resource);
+      configsMade_.erase(resource);
+    }
+  }
+  void forgetKept(const TopicId& id) {
+    if (now_->keptTopics_.erase(id)) keptTouched_.insert(id);
   }
   LinkState& editLinks() {
     if (!linksMade_) now_->links_ = linksMade_ = std::make_shared<LinkState>(now_->links());
@@ -411,7 +469,7 @@ class Applier {
   std::map<ConfigResource, std::shared_ptr<Configs>> configsMade_;
   std::set<NodeId> brokersTouched_;
   std::set<TopicIdPartition> tierHeadsTouched_, hiddenTouched_;
-  std::set<TopicId> retentionsTouched_;
+  std::set<TopicId> retentionsTouched_, keptTouched_;
   std::shared_ptr<std::vector<TopicId>> deletedMade_;
   std::shared_ptr<LinkState> linksMade_;
 };
@@ -459,12 +517,14 @@ Delta difference(const Image& before, const Image& after) {
       if (after.partition(id) && *before.tierHead(id) != *after.tierHead(id)) heads.insert(id);
   delta.tierHeads.assign(heads.begin(), heads.end());
   std::set<TopicIdPartition> hiding;
-  std::set<TopicId> lowered;
+  std::set<TopicId> lowered, kept;
   for (auto* image : {&before, &after}) {
     for (auto& [id, hidden] : image->allHidden()) hiding.insert(id);
     for (auto& [id, former] : image->formerRetentions()) lowered.insert(id);
+    for (auto& [id, topic] : image->keptTopics()) kept.insert(id);
   }
   listHidden(delta, before, after, hiding, lowered);
+  listKept(delta, before, after, kept);
   delta.security = before.security() != after.security() && recordsOf(before.security()) != recordsOf(after.security());
   delta.links = &before.links() != &after.links() && recordsOf(before.links()) != recordsOf(after.links());
   return delta;
@@ -485,6 +545,7 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.diverged = toNumbers(from.diverged);
   record.absentDirectories = encodeAbsentDirectories(from.absentDirectories);
   record.away = toNumbers(from.away);
+  record.restoredEpoch = from.restoredEpoch.value();
   return record;
 }
 
@@ -528,6 +589,17 @@ Record recordOf(const TopicIdPartition& id, const TierHead& head) {
   return record;
 }
 
+std::vector<Record> recordsCreating(const KeptTopic& kept) {
+  std::vector<Record> records;
+  const Topic& topic = *kept.topic;
+  addRecordsOf(topic, records);
+  for (auto& [name, value] : *kept.configs)
+    records.push_back(ConfigRecord{static_cast<int8_t>(ResourceType::topic), topic.name, name, value, {}});
+  for (auto& [index, head] : kept.tierHeads) records.push_back(recordOf({topic.id, index}, *head));
+  for (auto& [index, hidden] : kept.hidden) records.push_back(recordOf({topic.id, index}, hidden.get()));
+  return records;
+}
+
 std::vector<Record> recordsOf(const Image& image) {
   std::vector<Record> records;
   if (!image.clusterId().isZero() || !image.voters().empty()) {
@@ -541,17 +613,12 @@ std::vector<Record> recordsOf(const Image& image) {
   if (image.nextProducerId() != 0) records.push_back(ProducerIdsRecord{image.nextProducerId(), {}});
   for (auto& [id, broker] : image.brokers()) records.push_back(recordOf(*broker));
   for (auto& id : image.deletedTopics()) records.push_back(RemoveTopicRecord{id, {}});
-  for (auto& [name, topic] : image.topics()) {
-    records.push_back(TopicRecord{topic->id, name, {}});
-    for (size_t first = 0; first < topic->partitions.size(); first += kPartitionsPerRecord) {
-      PartitionsRecord partitions;
-      partitions.topicId = topic->id;
-      partitions.first = static_cast<int32_t>(first);
-      for (size_t i = first; i < std::min(first + kPartitionsPerRecord, topic->partitions.size()); ++i)
-        partitions.partitions.push_back(recordOf(*topic->partitions[i]));
-      records.push_back(std::move(partitions));
-    }
+  // Before the live topics, which may have their names.
+  for (auto& [id, kept] : image.keptTopics()) {
+    std::ranges::move(recordsCreating(*kept), std::back_inserter(records));
+    records.push_back(KeptTopicRecord{id, kept->deleted.value(), kept->retention.ms, kept->retention.bytes, {}});
   }
+  for (auto& [name, topic] : image.topics()) addRecordsOf(*topic, records);
   for (auto& [resource, configs] : image.allConfigs())
     for (auto& [name, value] : *configs)
       records.push_back(ConfigRecord{static_cast<int8_t>(resource.type), resource.name, name, value, {}});

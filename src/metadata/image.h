@@ -48,6 +48,7 @@ struct Partition {
   std::vector<AbsentDirectory> absentDirectories = {};
   // Replicas on a disk that has failed or is missing. They count as down, although their brokers run.
   std::vector<NodeId> away = {};
+  LeaderEpoch restoredEpoch{0};  // the first one after the topic's last restore; 0: it was never deleted
 
   bool isAway(NodeId node) const { return std::find(away.begin(), away.end(), node) != away.end(); }
   // Those that are being added do not count: a reassignment changes it only when all its replicas are in sync.
@@ -60,7 +61,9 @@ struct Topic {
   TopicId id;
   std::string name;
   std::vector<PartitionRef> partitions;  // by index, without gaps
+  WallMs created{0};                     // 0: unknown
 
+  bool wasRestored() const { return !partitions.empty() && partitions.front()->restoredEpoch > LeaderEpoch(0); }
   int32_t partitionCount() const { return static_cast<int32_t>(partitions.size()); }
   const Partition* partition(int32_t index) const {  // null: no such partition
     return index >= 0 && index < partitionCount() ? partitions[static_cast<size_t>(index)].get() : nullptr;
@@ -144,6 +147,21 @@ struct ConfigResource {
 using Configs = std::map<std::string, std::string, std::less<>>;  // overrides only
 using ConfigsRef = std::shared_ptr<const Configs>;
 
+// A deleted topic that can still be restored, as it was at its deletion.
+struct KeptTopic {
+  TopicRef topic;
+  ConfigsRef configs;
+  std::map<int32_t, TierHeadRef> tierHeads;  // by partition, like the next
+  std::map<int32_t, HiddenRef> hidden;
+  WallMs deleted{0};
+  Retention retention;  // the former one
+
+  WallMs expiry(int64_t windowMs) const;  // after the window or the retention time, whichever is shorter
+  int64_t lifetimeMs() const { return deleted - topic->created; }
+  bool isShortLived() const { return lifetimeMs() < 3'600'000; }  // as the topics of tests are
+};
+using KeptTopicRef = std::shared_ptr<const KeptTopic>;
+
 struct Voter {
   NodeId id = kNoNode;
   Uuid directory;  // of its metadata log: a wiped node has another one, and is then no voter
@@ -181,8 +199,14 @@ class Image {
   const Broker* broker(NodeId id) const;  // null: never registered
   const std::map<NodeId, BrokerRef>& brokers() const { return brokers_; }
 
-  // Whether the topic was deleted, of the last kDeletedTopicsMax: a broker that was away when that happened may delete
-  // what it still has of it. Ids are never used again.
+  KeptTopicRef keptTopic(const TopicId& id) const;  // null: none
+  const SortedMap<TopicId, KeptTopicRef>& keptTopics() const { return keptTopics_; }
+  KeptTopic stateOf(
+      const TopicRef& topic) const;  // what would be kept of this live topic, but for its time and retention
+  bool knowsId(const TopicId& id) const { return topic(id) || keptTopic(id) || wasDeleted(id); }
+
+  // Whether the topic was deleted and is not kept, of the last kDeletedTopicsMax: a broker that was away when that
+  // happened may delete what it still has of it. Such an id is never used again.
   bool wasDeleted(const TopicId& id) const;
   const std::vector<TopicId>& deletedTopics() const { return *deletedTopics_; }  // oldest first
   static constexpr size_t kDeletedTopicsMax = 4096;
@@ -230,6 +254,7 @@ class Image {
   SortedMap<TopicId, TierPurge> tierPurges_;
   SortedMap<TopicIdPartition, HiddenRef> hidden_;
   SortedMap<TopicId, FormerRetention> formerRetentions_;
+  SortedMap<TopicId, KeptTopicRef> keptTopics_;
   TierHeadRef noTierHead_ = std::make_shared<const TierHead>();
 };
 
@@ -251,10 +276,11 @@ struct Delta {
   bool links = false;                          // LinkState may have changed
   std::vector<TopicIdPartition> hidden = {};   // partitions that exist, and whose Hidden has changed or gone; ascending
   std::vector<TopicId> formerRetentions = {};  // likewise
+  std::vector<TopicId> keptTopics = {};        // that are newly kept, or no longer; ascending
 
   bool empty() const {
     return created.empty() && deleted.empty() && changed.empty() && configs.empty() && brokers.empty() && !features &&
-           tierHeads.empty() && !security && !links && hidden.empty() && formerRetentions.empty();
+           tierHeads.empty() && !security && !links && hidden.empty() && formerRetentions.empty() && keptTopics.empty();
   }
 };
 using DeltaRef = std::shared_ptr<const Delta>;

@@ -39,6 +39,7 @@ std::string printPartition(const Partition& p) {
   if (!p.away.empty()) text += " away=" + numbers(p.away);
   if (!p.adding.empty()) text += " adding=" + numbers(p.adding);
   if (!p.removing.empty()) text += " removing=" + numbers(p.removing);
+  if (p.restoredEpoch > LeaderEpoch(0)) text += fmt::format(" restoredEpoch={}", p.restoredEpoch);
   return text;
 }
 
@@ -80,6 +81,11 @@ std::string print(const Image& image) {
   for (auto& [id, purge] : image.tierPurges()) text += fmt::format("tier-purge {} {}\n", purge.name, id);
   for (auto& [id, hidden] : image.allHidden()) text += print(recordOf(id, hidden.get())) + '\n';
   for (auto& [id, former] : image.formerRetentions()) text += print(recordOf(id, &former)) + '\n';
+  for (auto& [id, kept] : image.keptTopics()) {
+    text += fmt::format("kept-topic {} {} deleted={} retentionMs={} retentionBytes={}\n", kept->topic->name, id,
+                        kept->deleted, kept->retention.ms, kept->retention.bytes);
+    for (const Record& record : recordsCreating(*kept)) text += "  " + print(record) + '\n';
+  }
   for (const Record& record : recordsOf(image.links())) text += print(record) + '\n';
   return text;
 }
@@ -99,6 +105,7 @@ std::string print(const Delta& delta) {
   for (auto& id : delta.tierHeads) text += fmt::format("tier-head {} {}\n", id.topic, id.partition);
   for (auto& id : delta.hidden) text += fmt::format("hidden {} {}\n", id.topic, id.partition);
   for (auto& id : delta.formerRetentions) text += fmt::format("former-retention {}\n", id);
+  for (auto& id : delta.keptTopics) text += fmt::format("kept-topic {}\n", id);
   return text;
 }
 

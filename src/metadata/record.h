@@ -27,6 +27,7 @@
 #include "metadata/first_admin_record.h"
 #include "metadata/former_retention_record.h"
 #include "metadata/hidden_record.h"
+#include "metadata/kept_topic_record.h"
 #include "metadata/link_record.h"
 #include "metadata/linked_group_record.h"
 #include "metadata/linked_topic_record.h"
@@ -47,7 +48,7 @@ using AnyRecord =
     std::variant<ClusterRecord, TopicRecord, PartitionsRecord, RemoveTopicRecord, ConfigRecord, BrokerRecord,
                  ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord, TierHeadRecord, TierPurgeRecord, AclRecord,
                  ScramCredentialRecord, QuotaRecord, FirstAdminRecord, LoginSecretRecord, LinkRecord, LinkedTopicRecord,
-                 LinkedGroupRecord, HiddenRecord, FormerRetentionRecord>;
+                 LinkedGroupRecord, HiddenRecord, FormerRetentionRecord, KeptTopicRecord>;
 
 struct Record : AnyRecord {
   using AnyRecord::AnyRecord;
@@ -57,6 +58,7 @@ struct Record : AnyRecord {
 struct Broker;  // image.h
 struct FormerRetention;
 struct Hidden;
+struct KeptTopic;
 struct Partition;
 struct TierHead;
 // Their whole state.
@@ -67,6 +69,8 @@ Record recordOf(const TopicIdPartition& id, const TierHead& head);
 Record recordOf(const TopicIdPartition& id, const Hidden* hidden);
 Record recordOf(const TopicId& topic, const FormerRetention* former);
 std::shared_ptr<const Hidden> hiddenOf(const HiddenRecord& record);
+// They make it a live topic.
+std::vector<Record> recordsCreating(const KeptTopic& kept);
 
 Buffer encodeRecords(std::span<const Record> records);
 Result<std::vector<Record>> decodeRecords(Bytes data);  // owns all it holds; unsupportedVersion, invalidRequest

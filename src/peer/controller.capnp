@@ -37,6 +37,8 @@ struct Request {
     alterHidden @23 :AlterHiddenRequest;
     restoreRecords @24 :RestoreRecordsRequest;
     eraseRecords @25 :EraseRecordsRequest;
+    restoreKeptTopic @26 :RestoreKeptTopicRequest;
+    eraseKeptTopics @27 :EraseKeptTopicsRequest;
   }
 }
 
@@ -492,6 +494,43 @@ struct RestoreRecordsRequest {
 
 struct EraseRecordsRequest {
   topic @0 :Data;
+}
+
+# --- deleted topics
+
+struct KeptReport {
+  broker @0 :Int32;
+  brokerEpoch @1 :Int64;
+  copies @2 :List(Copy);
+  struct Copy {
+    partition @0 :Int32;
+    start @1 :Int64;
+    end @2 :Int64;
+    highWatermark @3 :Int64;
+    lastEpoch @4 :Int32;
+    lastEpochStart @5 :Int64;
+    formerStart @6 :Int64;
+    formerEnd @7 :Int64;
+    wasOpen @8 :Bool;
+    isDamaged @9 :Bool;
+    transactions @10 :List(Transaction);
+  }
+  struct Transaction {
+    producer @0 :Int64;
+    first @1 :Int64;
+  }
+}
+
+struct RestoreKeptTopicRequest {
+  id @0 :Data;
+  name @1 :Data;
+  keepsAll @2 :Bool;
+  acceptsLoss @3 :Bool;
+  reports @4 :List(KeptReport);
+}
+
+struct EraseKeptTopicsRequest {
+  topics @0 :List(Data);
 }
 
 # --- ACLs, users and quotas

@@ -255,6 +255,15 @@ MQ_MEMBERS(RestoreRecordsRequest::Partition, index, start)
 MQ_MEMBERS(RestoreRecordsRequest, topic, partitions)
 MQ_MEMBERS(EraseRecordsRequest, topic)
 
+// --- deleted topics
+
+MQ_MEMBERS(storage::OpenTransaction, producer, first)
+MQ_MEMBERS(storage::KeptCopy, partition, start, end, highWatermark, lastEpoch, lastEpochStart, formerStart, formerEnd,
+           wasOpen, isDamaged, transactions)
+MQ_MEMBERS(KeptReport, broker, brokerEpoch, copies)
+MQ_MEMBERS(RestoreKeptTopicRequest, id, name, keepsAll, acceptsLoss, reports)
+MQ_MEMBERS(EraseKeptTopicsRequest, topics)
+
 // --- links
 
 MQ_MEMBERS(metadata::Link, name, sourceCluster, topics, excludedTopics, groups, bytesPerSecond, copiesAcls)
@@ -330,7 +339,7 @@ void members(Fields& field, JoinRequest& request) {
 // --- all requests and responses
 
 void members(Fields& field, controller::Request& request) {
-  static_assert(std::variant_size_v<controller::Request> == 24, "each alternative needs a row");
+  static_assert(std::variant_size_v<controller::Request> == 26, "each alternative needs a row");
   const auto* election = std::get_if<ElectLeadersRequest>(&request);
   if (field.isChosen("previewElection", election != nullptr && election->isPreview)) {
     field("previewElection", field.chosen<ElectLeadersRequest>(request));
@@ -361,6 +370,8 @@ void members(Fields& field, controller::Request& request) {
   field.choice<AlterHiddenRequest>("alterHidden", request);
   field.choice<RestoreRecordsRequest>("restoreRecords", request);
   field.choice<EraseRecordsRequest>("eraseRecords", request);
+  field.choice<RestoreKeptTopicRequest>("restoreKeptTopic", request);
+  field.choice<EraseKeptTopicsRequest>("eraseKeptTopics", request);
 }
 
 void members(Fields& field, controller::Response& response) {

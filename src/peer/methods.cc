@@ -88,6 +88,12 @@ void apiResults(Fields& field, Result<std::string>& result) {
   if (result) field("result", *result);
 }
 
+void keptParameters(Fields& field, KeptInspection& inspection) { MQ_FIELDS(inspection, topic, spares); }
+void keptResults(Fields& field, Result<controller::KeptReport>& report) {
+  copyFailure(field, "status", report);
+  if (report) field("report", *report);
+}
+
 }  // namespace
 
 const Method<coordinator::MarkerRequest, void> kWriteMarker = {"writeMarker", Channel::control, Error::networkException,
@@ -111,5 +117,7 @@ const Method<std::vector<replica::CopyRequest>, std::vector<int64_t>> kLogSizes 
 const Method<std::vector<controller::HandOver>, ReadyHandOvers> kPrepareHandOvers = {
     "prepareHandOvers", Channel::control, std::nullopt, handOverParameters, handOverResults};
 const Method<ApiCall, std::string> kCallApi = {"callApi", Channel::bulk, std::nullopt, apiParameters, apiResults};
+const Method<KeptInspection, controller::KeptReport> kInspectKept = {"inspectKept", Channel::bulk, std::nullopt,
+                                                                     keptParameters, keptResults};
 
 }  // namespace mq::peer

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "controller/hand_overs.h"
+#include "controller/requests.h"
 #include "coordinator/remote.h"
 #include "peer/api_call.h"
 #include "peer/identity.h"
@@ -38,5 +39,10 @@ extern const Method<std::vector<replica::CopyRequest>, std::vector<int64_t>> kLo
 using ReadyHandOvers = std::optional<std::vector<controller::HandOver>>;  // none: all are ready
 extern const Method<std::vector<controller::HandOver>, ReadyHandOvers> kPrepareHandOvers;
 extern const Method<ApiCall, std::string> kCallApi;
+struct KeptInspection {
+  TopicId topic;
+  bool spares = false;  // as in storage::Disks::inspectKept()
+};
+extern const Method<KeptInspection, controller::KeptReport> kInspectKept;
 
 }  // namespace mq::peer

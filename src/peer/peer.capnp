@@ -67,4 +67,6 @@ interface Services {
   prepareHandOvers @14 (handOvers :List(HandOver)) -> (status :Controller.Status, ready :List(HandOver));
   writeMarkers @15 (requests :List(Coordinator.MarkerRequest)) -> (status :Controller.Status, errors :List(Int16));
   mayAllEnter @16 (requests :List(Coordinator.EntryRequest)) -> (status :Controller.Status);
+  # Recovers the logs that the broker keeps of a deleted topic.
+  inspectKept @17 (topic :Data, spares :Bool) -> (status :Controller.Status, report :Controller.KeptReport);
 }

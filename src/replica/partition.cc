@@ -66,6 +66,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   leaderEpoch_ = assignment.leaderEpoch;
   replicas_ = assignment.replicas;
   adding_ = assignment.adding;
+  restoredEpoch_ = assignment.restoredEpoch;
   // A follower that is no longer in sync or eligible is checked for a missed recall at its next fetch.
   const bool rechecks = asLeader_.setEligible(assignment) && wasLeader && tierHead()->sequence > 0;
   const bool wasInSync = std::exchange(isInSync_, std::ranges::count(assignment.isr, self_) > 0);
@@ -82,6 +83,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   callHealer();
   if (isLeader()) {
     asLeader_.lead(assignment, isNews);
+    if (isNews) abortTransactionsOfDeletion();
   } else if (isNews) {
     if (wasLeader) asLeader_.resign();
     if (wasLeader) endWaits();

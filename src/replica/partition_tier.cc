@@ -110,7 +110,9 @@ kj::Promise<Result<void>> Partition::seedFromTier(TierSeed seed) {
     if (!self->stopped_) {
       self->needsTierSeed_ = !seeded;
       if (seeded && self->isLeader()) self->asLeader_.beginEpoch(self->followers().inSync(), self->partitionEpoch());
+      const LeaderEpoch epoch = self->leaderEpoch_;
       self->cutDone(seeded);
+      if (self->leaderEpoch_ == epoch) self->abortTransactionsOfDeletion();
       self->asLeader_.advanceHighWatermark();
       self->tierChanged();
       self->watcher_.changed(*self);

@@ -22,6 +22,7 @@ inline storage::Removal removalOf(const metadata::Image& image, NodeId self, con
                                   bool wasAssigned, bool isListed = true) {
   using storage::Removal;
   const metadata::Partition* partition = image.partition(id);
+  if (!wasAssigned && image.keptTopic(id.topic)) return Removal::unproven;  // the lost metadata may have restored it
   if (partition == nullptr) return removalOfDeleted(image, id.topic, wasAssigned && isListed);
   const bool othersHaveAll = wasAssigned && std::ranges::count(partition->diverged, self) == 0;
   return othersHaveAll ? Removal::reassigned : Removal::unproven;

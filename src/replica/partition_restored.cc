@@ -1,0 +1,42 @@
+// Partition: the transactions that were open when its topic was deleted. Their coordinators have skipped the markers
+// since, so after a restore nobody else would end them.
+#include <algorithm>
+
+#include "record/builder.h"
+#include "replica/partition.h"
+
+namespace mq::replica {
+
+// Each leader looks, because its predecessor's markers may be lost. They are queued before any client's batch.
+void Partition::abortTransactionsOfDeletion() {
+  constexpr Duration kAbortAgainAfter = 100ms;
+  if (restoredEpoch_ == LeaderEpoch(0) || unservedToFollowers(kNoLeaderEpoch) != Error::none) return;
+  if (asLink_.topic() && !asLink_.topic()->isWritable()) return;
+  const std::vector<storage::EpochStart>& epochs = log_->epochs();
+  const auto restored = std::ranges::find_if(epochs, [this](const auto& each) { return each.epoch >= restoredEpoch_; });
+  if (restored == epochs.begin() && restored != epochs.end()) return;  // no record from before the deletion is left
+  const Offset restoredEnd = restored != epochs.end() ? restored->start : log_->end();
+  const auto hasFailed = std::make_shared<bool>(false);
+  for (const storage::ProducerView& producer : log_->producers()) {
+    if (producer.transactionStart < Offset(0) || producer.transactionStart >= restoredEnd) continue;
+    shard_.log().warning("transaction-aborted",
+                         "{}: aborting the transaction of producer {} from offset {}, which was open when the topic "
+                         "was deleted",
+                         name_, producer.id, producer.transactionStart);
+    const auto marker = std::make_shared<PromisedAppend>();
+    marker->batch = marker->owned = record::endTxnMarker(record::ControlType::abort, producer.id, producer.epoch,
+                                                         std::max(producer.coordinatorEpoch, 0), shard_.wallNow());
+    marker->acks = Acks::leader;
+    marker->options.origin = storage::Origin::coordinator;
+    submit(marker);
+    auto repeat = [self = shared_from_this(), hasFailed, epoch = leaderEpoch_](Result<Produced>&& written) {
+      if (written || std::exchange(*hasFailed, true)) return kj::Promise<void>(kj::READY_NOW);
+      return self->shard_.after(kAbortAgainAfter).then([self, epoch] {
+        if (self->leaderEpoch_ == epoch) self->abortTransactionsOfDeletion();
+      });
+    };
+    shard_.spawn(marker->promise().then(std::move(repeat)));
+  }
+}
+
+}  // namespace mq::replica
