@@ -24,7 +24,8 @@ constexpr Duration kNotReadyPause = 10ms;
 // A fetch would count as a consumer's traffic, so it is used only where the local log cannot help.
 Result<storage::LogSlice> firstBatchAt(replica::Partition& partition, Offset from, Offset end) {
   storage::Log* log = partition.tieredLog();
-  if (log != nullptr && from >= partition.localStart()) return log->read(from, 1, end, true, storage::Disk::avoid);
+  if (log != nullptr && from >= std::max(partition.localStart(), partition.logStart()))
+    return log->read(from, 1, end, true, storage::Disk::avoid);
   replica::Fetched fetched =
       partition.fetch({.from = from, .bytesMax = 1, .firstBatchWhole = true, .disk = storage::Disk::avoid});
   if (fetched.error != Error::none) return fetched.error;

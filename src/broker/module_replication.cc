@@ -1,5 +1,6 @@
 // The module "replication": the replicas of each shard, their fetchers, and the server for their followers.
 #include "broker/disk_space.h"
+#include "broker/kept_space.h"
 #include "broker/module.h"
 #include "replica/partitions.h"
 
@@ -7,6 +8,7 @@ namespace mq::broker {
 namespace {
 
 constexpr Duration kCopyWithin = 10s;
+constexpr int32_t kHideWithinMs = 2000;
 
 void reportReplicas(replica::Partitions& partitions, const storage::LogShard& logs, ConditionReport& report) {
   const replica::Partitions::Troubles troubles = partitions.troubles();
@@ -106,6 +108,12 @@ class ReplicationModule final : public Module {
   }
 
   Co<void> join() override {
+    co_await node_.onShards(shards_, [this](ShardReplication& parts) {
+      const controller::ControllerClient client(parts.partitions.shard(), *node_.controller);
+      parts.partitions.keepDeleted([client = client.within(kHideWithinMs)](auto request) mutable {
+        return client.alterHidden(std::move(request));
+      });
+    });
     if (node_.disks->isSeveral()) co_await watchDisks();
     if (!node_.neighbours) co_return co_await connectAlone();
     node_.disks->setAskLeaders([this](std::vector<TopicIdPartition> ids) {
@@ -147,6 +155,11 @@ class ReplicationModule final : public Module {
     }
   }
 
+  Co<void> serve() override {
+    tasks_.add(limitKeptSpace(node_));
+    co_return;
+  }
+
   Co<void> describe(Serving& serving) override {
     for (uint32_t i = 0; i < shards_.size(); ++i) {
       auto counts = co_await node_.first.call(i, [shard = shards_[i]] { return shard->partitions.counts(); });
@@ -156,6 +169,7 @@ class ReplicationModule final : public Module {
   }
 
   Co<void> interrupt() override {
+    tasks_.cancelAll();
     co_await node_.onShards(shards_, [](ShardReplication& shard) { shard.partitions.stopServing(); });
   }
 
@@ -214,6 +228,7 @@ class ReplicationModule final : public Module {
 
   std::vector<ShardReplication*> shards_;
   kj::Canceler askingLeaders_;  // the disks outlive the links to other nodes
+  Tasks tasks_{node_.first.log(), "kept-space-failed"};
 };
 
 }  // namespace

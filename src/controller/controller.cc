@@ -220,6 +220,9 @@ class Controller::Impl final : public StateMachine {
         if (local_.isPublishing())
           local_.publisher().remember(eventsOf(*local_.image(), updates.back(), authorOf(records), shard_.wallNow()));
         addresses_.follow(*local_.image(), *updates.back().image, *updates.back().delta);
+        if (updates.back().delta->features &&
+            updates.back().image->level(metadata::kClusterVersion) < local_.image()->level(metadata::kClusterVersion))
+          loweredAt_ = entry.index;
         local_.setImage(updates.back().image);
       }
       tellPeers();
@@ -239,6 +242,9 @@ class Controller::Impl final : public StateMachine {
       return metadata::encodeRecords(records);
     };
   }
+
+  // The release of a lower level cannot read the earlier entries.
+  int64_t snapshotWantedAt() const override { return loweredAt_; }
 
   raft::Membership membersIn(Bytes snapshot) override {
     auto records = local_.decode(snapshot, "its snapshot");
@@ -557,6 +563,7 @@ class Controller::Impl final : public StateMachine {
   AddressBook addresses_;
   std::shared_ptr<RaftLog> log_;
   int64_t startTerm_ = 0;
+  int64_t loweredAt_ = 0;     // the entry that last lowered cluster.version
   NodeId contact_ = kNoNode;  // a node of the quorum that the settings may not list
   StaleLeaders staleLeaders_;
   Instant warnOfLevelAt_;

@@ -156,6 +156,7 @@ class ControllerClient {
   kj::Promise<Result<AlterPartitionsResponse>> alterPartitions(AlterPartitionsRequest request);
   kj::Promise<Result<AlterPartitionsResponse>> withdrawReplicas(WithdrawReplicasRequest request);
   kj::Promise<Result<AlterPartitionsResponse>> alterTier(AlterTierRequest request);
+  kj::Promise<Result<AlterPartitionsResponse>> alterHidden(AlterHiddenRequest request);
   kj::Promise<Result<AlterSecurityResponse>> alterSecurity(AlterSecurityRequest request);
   kj::Promise<Result<void>> alterLink(AlterLinkRequest request);
   kj::Promise<ElectLeadersResponse> electLeaders(ElectLeadersRequest request);

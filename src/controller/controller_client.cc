@@ -143,6 +143,10 @@ kj::Promise<Result<AlterPartitionsResponse>> ControllerClient::alterTier(AlterTi
   return resulting<AlterPartitionsResponse>(ask(std::move(request)));
 }
 
+kj::Promise<Result<AlterPartitionsResponse>> ControllerClient::alterHidden(AlterHiddenRequest request) {
+  return resulting<AlterPartitionsResponse>(ask(std::move(request)));
+}
+
 kj::Promise<void> ControllerClient::whenLeadersAreCurrent() {
   return shard_.call(0, [&there = controller_] { return there.whenLeadersAreCurrent(); });
 }

@@ -26,7 +26,8 @@ int16_t storedLevel(const RaftLog& log) {
   return level;
 }
 
-// No status names the level. But a controller accepts this preview of a downgrade only if its level is not lower.
+// No status names the level. But an older controller accepts this preview of a downgrade only if its level is not
+// lower.
 Co<bool> hasMinimumLevel(Peers& peers, NodeId controller) {
   const Request preview = UpdateFeaturesRequest{.features = {{metadata::kClusterVersion, metadata::kClusterVersionMin,
                                                               UpdateFeaturesRequest::Kind::safeDowngrade}},
@@ -107,6 +108,8 @@ Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, LowLevelNode& node) {
     const auto active = std::ranges::find_if(reached, isActive);
     const auto tooOld = std::ranges::find_if(node.others, isTooOld);
     if (active != reached.end()) {
+      // A controller that supports a higher level has raised a lower one when it took office.
+      if (active->clusterVersionMax > metadata::kClusterVersionMin) co_return;
       const bool isRaised = co_await hasMinimumLevel(peers, active->leader);
       if (isRaised) co_return;
     }

@@ -382,9 +382,12 @@ class RaftDriver::Impl {
   }
 
   void snapshotIfDue() {
-    if (isWriting_ || isSaving_ || bytesSinceSnapshot_ < snapshotDueAt_ || applied_ <= snapshotIndex_) return;
+    const bool isWanted = machine_.snapshotWantedAt() > std::max(snapshotIndex_, snapshotTriedAt_);
+    if (isWriting_ || isSaving_ || (bytesSinceSnapshot_ < snapshotDueAt_ && !isWanted) || applied_ <= snapshotIndex_)
+      return;
     if (applied_ != core_.appliedIndex()) return;  // a snapshot that came in is ahead until it is written
     isSaving_ = true;
+    snapshotTriedAt_ = applied_;
     tasks_.add(saveSnapshot({applied_, appliedTerm_}));
   }
 
@@ -478,6 +481,7 @@ class RaftDriver::Impl {
   std::map<raft::ReadId, kj::Own<kj::PromiseFulfiller<Result<void>>>> waitingReads_;
   uint64_t bytesSinceSnapshot_ = 0;
   uint64_t snapshotDueAt_;
+  int64_t snapshotTriedAt_ = 0;
   std::optional<Snapshot> served_;  // to a follower
   std::optional<Instant> timerAt_;
   kj::Promise<void> timer_ = nullptr;

@@ -24,6 +24,7 @@ struct Place {
   compacted @8 :Int64;
   isRecalled @9 :Bool;
   hasConsumers @10 :Bool;
+  hiddenVersion @11 :Int64;
 }
 
 struct Dropped {
@@ -50,6 +51,7 @@ struct DurableReport {
   durable @4 :Int64;
   logStart @5 :Int64;
   compacted @6 :Int64;
+  hiddenVersion @7 :Int64;
 }
 
 struct Followed {
@@ -73,6 +75,8 @@ struct Followed {
   longKeptFirst @15 :Int64;
   longKeptEnd @16 :Int64;
   segmentBase @17 :Int64 = -1;  # 0.8.0 and 0.9.0 do not send it
+  hiddenEnd @18 :Int64;
+  hiddenVersion @19 :Int64;
 }
 
 struct FollowResponse {

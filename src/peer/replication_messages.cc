@@ -52,6 +52,7 @@ void write(schema::FollowRequest::Builder into, const replica::FollowRequest& re
     places[i].setCompacted(place.compacted.value());
     places[i].setIsRecalled(place.isRecalled);
     places[i].setHasConsumers(place.hasConsumers);
+    places[i].setHiddenVersion(place.hiddenVersion);
   }
   auto dropped = into.initDropped(checkedSize(request.dropped));
   for (unsigned i = 0; i < dropped.size(); ++i) writeId(dropped[i], request.dropped[i]);
@@ -74,7 +75,8 @@ replica::FollowRequest read(schema::FollowRequest::Reader request) {
                              .logStart = offsetAtLeast(0, place.getLogStart()),
                              .compacted = offsetAtLeast(0, place.getCompacted()),
                              .isRecalled = place.getIsRecalled(),
-                             .hasConsumers = place.getHasConsumers()});
+                             .hasConsumers = place.getHasConsumers(),
+                             .hiddenVersion = place.getHiddenVersion()});
   }
   result.dropped.reserve(checkedSize(request.getDropped()));
   for (auto dropped : request.getDropped()) result.dropped.push_back(readId(dropped));
@@ -105,6 +107,8 @@ void write(schema::Followed::Builder into, const replica::Followed& followed) {
   into.setLongKeptFirst(followed.compacted.longKept.first.value());
   into.setLongKeptEnd(followed.compacted.longKept.end.value());
   into.setSegmentBase(followed.segmentBase.value());
+  into.setHiddenEnd(followed.hiddenEnd.value());
+  into.setHiddenVersion(followed.hiddenVersion);
   into.setDivergingEpoch(followed.diverging.epoch.value());
   into.setDivergingEnd(followed.diverging.end.value());
 }
@@ -131,6 +135,8 @@ std::vector<replica::Followed> read(schema::FollowResponse::Reader response) {
                           offsetAtLeast(0, from.getTombstonesFrom()),
                           {offsetAtLeast(0, from.getLongKeptFirst()), offsetAtLeast(0, from.getLongKeptEnd())}};
     followed.segmentBase = offsetAtLeast(-1, from.getSegmentBase());
+    followed.hiddenEnd = offsetAtLeast(0, from.getHiddenEnd());
+    followed.hiddenVersion = from.getHiddenVersion();
     followed.diverging = {epochOf(from.getDivergingEpoch()), offsetAtLeast(-1, from.getDivergingEnd())};
     // Const is only the reader's view of the memory: a message that was received lies in an array of its own.
     followed.bytes = {const_cast<uint8_t*>(bytes.begin()), bytes.size()};
@@ -145,6 +151,7 @@ void write(capnp::List<schema::DurableReport>::Builder into, const std::vector<r
     into[i].setDurable(reports[i].durable.value());
     into[i].setLogStart(reports[i].logStart.value());
     into[i].setCompacted(reports[i].compacted.value());
+    into[i].setHiddenVersion(reports[i].hiddenVersion);
   }
 }
 
@@ -156,7 +163,8 @@ std::vector<replica::DurableReport> read(capnp::List<schema::DurableReport>::Rea
                       .leaderEpoch = epochOf(report.getLeaderEpoch()),
                       .durable = offsetAtLeast(-1, report.getDurable()),
                       .logStart = offsetAtLeast(0, report.getLogStart()),
-                      .compacted = offsetAtLeast(0, report.getCompacted())});
+                      .compacted = offsetAtLeast(0, report.getCompacted()),
+                      .hiddenVersion = report.getHiddenVersion()});
   }
   return result;
 }

@@ -179,7 +179,9 @@ void Fetcher::sendReports(uint32_t shard) {
     if (line.toName.contains(id)) continue;  // its place will say so
     Partition* partition = find_(id);
     auto place = partition == nullptr ? std::nullopt : partition->asFollower().followPlace();
-    if (place) reports.push_back({id, place->leaderEpoch, place->durable, place->logStart, place->compacted});
+    if (!place) continue;
+    reports.push_back(
+        {id, place->leaderEpoch, place->durable, place->logStart, place->compacted, place->hiddenVersion});
   }
   if (line.session.get() == nullptr) return;
   const std::set<TopicIdPartition>& changed = line.toName.empty() ? line.dropped : line.toName;

@@ -163,6 +163,10 @@ Offset Followers::compactedEnd(Offset own) const {
   return own;
 }
 
+void Followers::setHiddenVersion(NodeId node, int64_t version) {
+  if (auto found = others_.find(node); found != others_.end()) found->second.hiddenVersion = version;
+}
+
 void Followers::setRecalled(NodeId node, bool is) {
   if (auto found = others_.find(node); found != others_.end()) found->second.isRecalled = is;
 }
@@ -184,9 +188,10 @@ Offset Followers::durableOf(NodeId node) const {
   return found == others_.end() ? Offset(-1) : found->second.durable;
 }
 
-bool Followers::beginAt(Offset start) const {
+bool Followers::beginAt(Offset start, int64_t hiddenVersion) const {
   bool all = true;
-  forThoseThatCount([&](const Other& other) { all = all && other.start >= start; });
+  forThoseThatCount(
+      [&](const Other& other) { all = all && other.start >= start && other.hiddenVersion >= hiddenVersion; });
   return all;
 }
 

@@ -48,8 +48,9 @@ class Followers {
   // What followers say; `position` has been validated. False: not heard, since it is no replica or the session is old.
   bool placed(const FollowerId& who, Offset position, OffsetRange durable, Instant now);
   bool reported(const FollowerId& who, OffsetRange durable, Instant now);
-  void setCompacted(NodeId node, Offset end);  // after placed() or reported() has accepted the sender
-  void setRecalled(NodeId node, bool is);      // likewise
+  void setCompacted(NodeId node, Offset end);           // after placed() or reported() has accepted the sender
+  void setRecalled(NodeId node, bool is);               // likewise
+  void setHiddenVersion(NodeId node, int64_t version);  // likewise
   void setCaughtUp(NodeId node, bool is) { others_.at(node).isCaughtUp = is; }
   void gone(const FollowerId& who, Instant now);  // its session has ended
   void grown(Offset end, Instant now);            // the log has
@@ -76,8 +77,8 @@ class Followers {
   std::vector<NodeId> notRecalled() const;
   Offset startOf(NodeId node) const;    // of a follower's log; -1: not reported
   Offset durableOf(NodeId node) const;  // likewise
-  // Whether all of them would begin there, or later, if they led.
-  bool beginAt(Offset start) const;
+  // Whether all of them would begin there, or later, if they led, and know that version of the hidden records.
+  bool beginAt(Offset start, int64_t hiddenVersion = 0) const;
 
   // The ISR as it should be, in the order of the present one: without those that lag, with those that hold all of
   // `log`, begin where it does and mayEnter(node, incarnation) admits.
@@ -134,6 +135,7 @@ class Followers {
     Offset durable{-1};
     Offset start{-1};
     Offset compacted{0};
+    int64_t hiddenVersion = 0;
     bool isRecalled = false;
     Instant caughtUp;  // the last moment of which it holds all that was here then
     // Of this moment it will, once it is durable up to here.

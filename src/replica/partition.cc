@@ -74,6 +74,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   // A replica that copies the log may have stopped between the records of a transaction and its marker.
   log_->keepMarkers(inSyncCount_ < replicas_.size());
   if (isNews) isCutOff_ = hasFailedToTruncate_ = false;
+  if (isNews) hidden_.beginEpoch();
   if (wasLeader) leaderCompacted_ = storage::kNothingCompacted;
   setPolicyKeepFrom(isNews ? Offset(0) : policyKeepFrom_);
   isDiverged_ = std::ranges::count(assignment.diverged, self_) > 0;
@@ -142,6 +143,7 @@ std::vector<storage::SegmentInfo> Partition::segments() const {
 void Partition::endRemovals() {
   policyKeepFrom_ = Offset(0);
   if (log_) log_->cancelCompaction();
+  hidden_.forgetExpiry();
   removals_.notify();
 }
 
@@ -150,13 +152,23 @@ void Partition::setPolicyKeepFrom(Offset offset) {
   limitRemovals();
 }
 
+metadata::Retention Partition::removingRetention() const {
+  const metadata::Retention present{settings_.retentionMs, settings_.retentionBytes};
+  return metadata::longerOf(present, hidden_.formerRetention().value_or(present));
+}
+
 // Only the leader removes records by the topic's settings. Any other replica follows its log start and its compaction.
 void Partition::limitRemovals() {
   if (log_ == nullptr) return;
   const bool decides = isLeader() && !isCutOff_;
   // Local retention of a tiered partition deletes only copies. There the policy limits the start of the tier.
   storage::RetentionLimits limits{.keepFrom = settings_.remoteStorage ? Offset(INT64_MAX) : retentionKeepFrom()};
-  if (!decides) limits.ms = limits.bytes = -1;
+  if (!decides) {
+    limits.ms = limits.bytes = -1;
+  } else if (hidden_.formerRetention()) {
+    limits.ms = removingRetention().ms;
+    limits.bytes = removingRetention().bytes;
+  }
   log_->limitRetention(storage::RetentionOwner::policy, limits);
   log_->limitCompaction(decides ? storage::CompactionLimit{} : leaderCompacted_);
   // A compaction outlasts a change of the leader, or frequent ones would let none finish. But this node may now miss a
@@ -186,6 +198,7 @@ void Partition::stop(const Failure& why) {
 void Partition::endWaits() {
   appends_.endAll();
   asLeader_.endWaits();
+  hidden_.endWaits();
 }
 
 Error Partition::epochProblem(LeaderEpoch currentLeaderEpoch) const {
@@ -369,6 +382,7 @@ Fetched Partition::fetch(const Fetch& request) {
     // The leader may have it, and the reader would begin anew somewhere else (KIP-392).
     const bool isAhead = follows && request.from > log_->end();
     fetched.error = isAhead ? Error::offsetNotAvailable : Error::offsetOutOfRange;
+    if (request.from < hidden_.end()) return fetched;
     // A follower may have begun after tiered records that its metadata does not show yet.
     if (follows && !isAhead && settings_.remoteStorage && request.from >= tierHead()->start)
       fetched.error = Error::notLeaderOrFollower;
@@ -551,7 +565,7 @@ Partition::EpochEnd Partition::boundaryOf(LeaderEpoch epoch) const {
   return EpochEnd{end.epoch, end.end};
 }
 
-kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
+kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before, std::optional<Duration> patience) {
   if (hasLostTierSeed(*this, remote_)) {
     const Offset end = tierHead()->end;
     if (before == end || before.value() == -1) return orFailure<Offset>(deleteTieredRecords(end));
@@ -568,19 +582,33 @@ kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
     return Result<Offset>(failure(Error::offsetOutOfRange, "{}: {} is not between 0 and the high watermark {}", name_,
                                   before, highWatermark_));
   }
-  auto run = [](std::shared_ptr<Partition> self, Offset target) -> Co<Result<Offset>> {
+  auto run = [](std::shared_ptr<Partition> self, Offset target,
+                std::optional<Duration> patience) -> Co<Result<Offset>> {
     const uint64_t reign = self->asLeader_.reign();
-    const bool isTiered = self->settings_.remoteStorage;
-    kj::Promise<Result<Offset>> moving =
-        isTiered ? kj::Promise<Result<Offset>>(self->deleteTieredRecords(target)) : self->log_->deleteRecordsTo(target);
-    Result<Offset> moved = co_await moving;
-    if (!moved) co_return moved;
-    if (!isTiered) self->startStored(*moved);
-    co_await self->asLeader_.whenAllBeginAt(*moved);
+    const Result<Offset> removed = co_await self->hideOrRemove(target, patience);
+    if (!removed) co_return removed;
+    const Offset start = std::max(*removed, *removed > Offset(0) ? self->hidden_.end() : self->logStart());
+    co_await self->asLeader_.whenAllBeginAt(*removed);
     if (auto why = self->lost(reign)) co_return *why;
-    co_return moved;
+    co_return start;
   };
-  return orFailure<Offset>(run(shared_from_this(), target));
+  return orFailure<Offset>(run(shared_from_this(), target, patience));
+}
+
+// As HiddenRecords::trim(). The deletion goes on if the caller stops waiting.
+kj::Promise<Result<Offset>> Partition::hideOrRemove(Offset before, std::optional<Duration> patience) {
+  if (!patience) return removeRecords(before);
+  auto outcome = orFailure<Offset>(hidden_.trim(before, *patience)).fork();
+  shard_.spawn(outcome.addBranch().ignoreResult());
+  return outcome.addBranch();
+}
+
+Co<Result<Offset>> Partition::removeRecords(Offset before) {
+  const std::shared_ptr<Partition> self = shared_from_this();
+  if (settings_.remoteStorage) co_return co_await deleteTieredRecords(before);
+  const Result<Offset> moved = co_await log_->deleteRecordsTo(before);
+  if (moved) startStored(*moved);
+  co_return moved;
 }
 
 Result<std::vector<ActiveProducer>> Partition::producers() {

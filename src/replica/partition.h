@@ -29,6 +29,7 @@
 #include "metrics/registry.h"
 #include "record/validate.h"
 #include "replica/cold_reads.h"
+#include "replica/hidden_records.h"
 #include "replica/leader_appends.h"
 #include "replica/link_role.h"
 #include "replica/readable_bytes.h"
@@ -164,6 +165,10 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
     // A follower:
     virtual void followAnew(Partition& partition) = 0;   // from its place as it is now; see followPlace()
     virtual void durableHere(Partition& partition) = 0;  // its durable end or start moved
+    // Hidden records:
+    virtual void hides(Partition& partition) = 0;                    // a leader's HiddenRecords may have work
+    virtual Duration keptFor(const Partition& partition) const = 0;  // zero: its deletions are not kept
+    virtual bool isNearlyFull(DiskIndex disk) const = 0;
   };
 
   Partition(Shard& shard, TopicIdPartition id, TopicPartition name, NodeId self, storage::Log& log, Watcher& watcher);
@@ -182,8 +187,11 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   size_t replicationFactor() const { return replicas_.size() - adding_.size(); }
   size_t inSyncNeeded() const { return config::inSyncNeeded(settings_, replicationFactor()); }
   const config::TopicSettings& settings() const { return settings_; }
-  Offset logStart() const { return log_ ? tiered_.logStart(*log_) : Offset{-1}; }  // what clients see, tier included
-  Offset localStart() const { return log_ ? log_->start() : Offset{-1}; }          // of the log on this node
+  // What clients see, tier included. A restore can lower it.
+  Offset logStart() const { return log_ ? std::max(storedStart(), hidden_.end()) : Offset{-1}; }
+  // With the hidden records, for replication and tiered storage. It only rises.
+  Offset storedStart() const { return log_ ? tiered_.logStart(*log_) : Offset{-1}; }
+  Offset localStart() const { return log_ ? log_->start() : Offset{-1}; }  // of the log on this node
   Offset logEnd() const { return log_ ? log_->end() : Offset{-1}; }
   LeaderEpoch lastEpoch() const { return log_ ? log_->lastEpoch() : kNoLeaderEpoch; }  // of the last batch
   Offset lastEpochStart() const { return log_ ? log_->lastEpochStart() : Offset(-1); }
@@ -191,7 +199,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
     return log_ ? log_->epochs() : std::vector<storage::EpochStart>();
   }
   Offset highWatermark() const { return highWatermark_; }
-  Offset lastStableOffset() const { return log_ ? log_->lastStableOffset(highWatermark_) : Offset{-1}; }
+  Offset lastStableOffset() const { return log_ ? std::max(storedLastStable(), hidden_.end()) : Offset{-1}; }
+  Offset storedLastStable() const { return log_ ? log_->lastStableOffset(highWatermark_) : Offset{-1}; }
   uint64_t sizeBytes() const { return log_ ? log_->sizeBytes() : 0; }
   uint64_t bytesFrom(Offset from) { return log_ ? log_->bytesFrom(from) : 0; }
   const Rate& bytesIn() const { return traffic_.bytesIn(); }    // from producers, as sent
@@ -243,7 +252,11 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
 
   // Moves the log start to `before` (-1: the high watermark). Resolves with the new log start once that is durable at
   // every in-sync replica: whoever leads next does not show the records again.
-  kj::Promise<Result<Offset>> deleteRecords(Offset before);
+  // With `patience`, the records are only hidden, if the controller agrees within that time.
+  kj::Promise<Result<Offset>> deleteRecords(Offset before, std::optional<Duration> patience = std::nullopt);
+  HiddenRecords& hidden() { return hidden_; }
+  const HiddenRecords& hidden() const { return hidden_; }
+  metadata::Retention removingRetention() const;  // the present limits, or the former ones where they are larger
 
   Result<std::vector<ActiveProducer>> producers();
 
@@ -343,6 +356,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   friend class LeaderRole;
   friend class FollowerRole;
   friend class LinkRole;
+  friend class HiddenRecords;
 
   void written(Offset end) override { asLeader_.written(end); }
   void readable() override;
@@ -396,6 +410,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   storage::Removed fateBefore(const TierSeed& seed) const;
   Co<Result<void>> applyTierSeed(TierSeed seed);
   Co<Result<Offset>> deleteTieredRecords(Offset before);
+  Co<Result<Offset>> removeRecords(Offset before);  // moves the stored start
+  kj::Promise<Result<Offset>> hideOrRemove(Offset before, std::optional<Duration> patience);
   bool fetchRemote(const Fetch& request, Offset upTo, Fetched& fetched);
   Result<std::optional<EpochEnd>> tieredBoundaryOf(LeaderEpoch epoch);
   kj::Promise<Result<storage::TimestampedOffset>> offsetForTime(int64_t timestamp);
@@ -429,6 +445,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   LeaderRole asLeader_{*this, shard_, self_};
   FollowerRole asFollower_{*this, shard_};
   LinkRole asLink_{*this, shard_};
+  HiddenRecords hidden_{*this, shard_};
 
   Offset policyKeepFrom_{0};
   storage::CompactionLimit leaderCompacted_ = storage::kNothingCompacted;  // as this follower has last heard

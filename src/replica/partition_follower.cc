@@ -42,7 +42,8 @@ std::optional<FollowPlace> FollowerRole::followPlace() const {
                      .logStart = std::min(replica_.durableStart_, log().start()),
                      .compacted = log().compactedEnd(),
                      .isRecalled = replica_.isRecalled(),
-                     .hasConsumers = hasConsumers_};
+                     .hasConsumers = hasConsumers_,
+                     .hiddenVersion = replica_.hidden_.leadersVersion()};
 }
 
 bool FollowerRole::isCaughtUp() const {
@@ -122,6 +123,7 @@ std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
     copiedCompactedEnd_ = std::max(copiedCompactedEnd_, news.compacted.end);
   }
   log().setCompactedEverywhere(std::max(news.compactedEverywhere, std::min(log().compactedEverywhere(), log().end())));
+  replica_.hidden_.followLeader(news.hiddenEnd, news.hiddenVersion);
   leaderHighWatermark_ = news.highWatermark;
   leaderStart_ = news.logStart;
   if (news.bytes.empty()) {

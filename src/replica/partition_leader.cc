@@ -71,7 +71,7 @@ Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, boo
   }
   isReadElsewhere_ |= place.hasConsumers;
   news.highWatermark = replica_.highWatermark_;
-  news.logStart = replica_.logStart();
+  news.logStart = replica_.storedStart();
   // Where the follower's last epoch ended earlier here, or never was, it has records that are not ours (KIP-101,
   // KIP-279). Only then is an end behind ours out of range: both say so together.
   bool isForeign = false;
@@ -100,11 +100,13 @@ Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, boo
   }
   if (isNew && followers_.placed(who, place.from, {place.logStart, place.durable}, shard_.now())) {
     followers_.setRecalled(who.node, place.isRecalled);
-    heardFrom(who.node, place.compacted);
+    heardFrom(who.node, place.compacted, place.hiddenVersion);
     news.highWatermark = replica_.highWatermark_;
   }
   news.compactedEverywhere = log().compactedEverywhere();
   news.compacted = log().compactionDone();
+  news.hiddenEnd = replica_.hidden_.committedEnd();
+  news.hiddenVersion = replica_.hidden_.version();
   news.segmentBase = log().segmentBaseOf(place.from);
   if (place.from >= log().end() || (bytesMax == 0 && !firstBatchWhole)) return news;
   Result<storage::LogSlice> slice = log().read(place.from, bytesMax, log().end(), firstBatchWhole, disk);
@@ -141,10 +143,12 @@ bool LeaderRole::mayHaveBeenReplaced() const {
 
 void LeaderRole::report(const FollowerId& who, const DurableReport& report) {
   if (!isActive() || report.leaderEpoch != replica_.leaderEpoch_) return;
-  if (followers_.reported(who, {report.logStart, report.durable}, shard_.now())) heardFrom(who.node, report.compacted);
+  if (followers_.reported(who, {report.logStart, report.durable}, shard_.now()))
+    heardFrom(who.node, report.compacted, report.hiddenVersion);
 }
 
-void LeaderRole::heardFrom(NodeId node, Offset compacted) {
+void LeaderRole::heardFrom(NodeId node, Offset compacted, int64_t hiddenVersion) {
+  followers_.setHiddenVersion(node, hiddenVersion);
   followers_.setCompacted(node, compacted);
   replica_.alignStartsAfterDiscard();
   advanceCompacted();
@@ -212,7 +216,7 @@ kj::Promise<void> LeaderRole::whenCopied(Offset end, NodeId by) {
 kj::Promise<void> LeaderRole::whenAllBeginAt(Offset start) {
   if (!isActive()) return kj::READY_NOW;
   auto promise = kj::newPromiseAndFulfiller<void>();
-  deletions_.push_back({start, kj::mv(promise.fulfiller)});
+  deletions_.push_back({start, replica_.hidden_.awaitedVersion(), kj::mv(promise.fulfiller)});
   releaseDeletions();
   return kj::mv(promise.promise);
 }
@@ -220,7 +224,7 @@ kj::Promise<void> LeaderRole::whenAllBeginAt(Offset start) {
 void LeaderRole::releaseDeletions() {
   if (!followers_.mayCommit(replica_.inSyncNeeded())) return;  // an eligible replica may lead next
   std::erase_if(deletions_, [&](Deletion& waiting) {
-    if (!followers_.beginAt(waiting.end)) return false;
+    if (!followers_.beginAt(waiting.end, waiting.hiddenVersion)) return false;
     waiting.passed->fulfill();
     return true;
   });
@@ -246,7 +250,7 @@ void LeaderRole::lookAtFollowers(bool mayEnter) {
 
 // All that was committed, all that an earlier leader may have shown, and nothing that was deleted.
 OffsetRange LeaderRole::wantedOfFollowers() const {
-  return {replica_.logStart(), std::max(replica_.highWatermark_, epochStart_)};
+  return {replica_.storedStart(), std::max(replica_.highWatermark_, epochStart_)};
 }
 
 bool LeaderRole::isInSyncWatched() {
@@ -265,7 +269,7 @@ std::optional<std::vector<NodeId>> LeaderRole::wantedInSync(
   auto isWelcome = [&](NodeId node, const Uuid& incarnation) {
     if (!mayEnter(node, incarnation) || followers_.isProposedAndLags(node, now, lagMax)) return false;
     if (!mayHaveMissedRecall(node)) return true;
-    const Offset start = std::max(replica_.logStart(), replica_.tierHead()->end);
+    const Offset start = std::max(replica_.storedStart(), replica_.tierHead()->end);
     return followers_.serves(node, std::min(start, wantedOfFollowers().end));
   };
   auto wanted = followers_.wanted(now, lagMax, wantedOfFollowers(), isWelcome);

@@ -63,9 +63,9 @@ Result<std::optional<Partition::EpochEnd>> Partition::tieredBoundaryOf(LeaderEpo
   const std::vector<storage::EpochStart>& local = log_->epochs();
   if (epoch >= leaderEpoch_ || epoch == kNoLeaderEpoch || tierHead()->sequence == 0) return boundaryOf(epoch);
   std::vector<storage::EpochStart> older;
-  if (logStart() < localStart() && (local.empty() || epoch < local.front().epoch)) {
+  if (storedStart() < localStart() && (local.empty() || epoch < local.front().epoch)) {
     if (epoch >= tierHead()->lastEpoch) {
-      older = {{tierHead()->lastEpoch, logStart()}};  // only its end matters
+      older = {{tierHead()->lastEpoch, storedStart()}};  // only its end matters
     } else {
       if (remote_ == nullptr) return noSegmentStore(*this);
       auto tiered = remote_->epochs(*this);
@@ -76,7 +76,7 @@ Result<std::optional<Partition::EpochEnd>> Partition::tieredBoundaryOf(LeaderEpo
   }
   storage::LeaderEpochs all;
   for (const storage::EpochStart& entry : local) all.assign(entry.epoch, entry.start);
-  all.extendBackwards(older, logStart());
+  all.extendBackwards(older, storedStart());
   const auto end = all.endOffsetFor(std::min(epoch, all.latest().value_or(epoch)), log_->end());
   return end ? EpochEnd{end->epoch, end->end} : EpochEnd{};
 }
@@ -90,6 +90,9 @@ kj::Promise<Result<Partition::EpochEnd>> Partition::findEpochEnd(LeaderEpoch epo
   // A log whose records were all deleted may have no epoch left. A reader at its end has not lost anything.
   if (*end && (*end)->end < Offset(0) && log_->epochs().empty() && epoch != kNoLeaderEpoch && epoch < leaderEpoch_)
     return Result<EpochEnd>(EpochEnd{epoch, log_->end()});
+  // A real deletion would have taken the epochs of the hidden records with it.
+  if (*end && (*end)->end >= Offset(0) && (*end)->end < hidden_.end())
+    return Result<EpochEnd>(EpochEnd{epoch, logStart()});
   if (*end) return Result<EpochEnd>(**end);
   return remote_->whenDownloaded(*this).then(
       [self = shared_from_this(), epoch, currentLeaderEpoch] { return self->findEpochEnd(epoch, currentLeaderEpoch); });
@@ -98,10 +101,10 @@ kj::Promise<Result<Partition::EpochEnd>> Partition::findEpochEnd(LeaderEpoch epo
 // As storage::Log::offsetForTime(), over the tiered and the local records. The caller keeps the partition alive.
 kj::Promise<Result<TimestampedOffset>> Partition::offsetForTime(int64_t timestamp) {
   if (timestamp == storage::kEarliestTimestamp && tier_ != nullptr) {
-    const Offset lost = std::max(tierHead()->start, tier_->lostStart(*this).value_or(kNothingLost));
+    const Offset lost = std::max({tierHead()->start, hidden_.end(), tier_->lostStart(*this).value_or(kNothingLost)});
     if (lost < logStart()) return Result<TimestampedOffset>(TimestampedOffset{.offset = lost});
   }
-  if (!settings_.remoteStorage && logStart() == localStart()) return log_->offsetForTime(timestamp);
+  if (!settings_.remoteStorage && storedStart() == localStart()) return log_->offsetForTime(timestamp, logStart());
   const metadata::TierHead& head = *tierHead();
   const auto atOffset = [this](Offset offset) -> kj::Promise<Result<TimestampedOffset>> {
     const auto found = [offset](LeaderEpoch epoch) -> Result<TimestampedOffset> {
@@ -118,8 +121,9 @@ kj::Promise<Result<TimestampedOffset>> Partition::offsetForTime(int64_t timestam
     case storage::kEarliestLocalTimestamp: return atOffset(std::max(logStart(), localStart()));
     case storage::kEarliestPendingUploadTimestamp: return atOffset(std::max(logStart(), head.end));
     case storage::kLatestTieredTimestamp:
-      return Result<TimestampedOffset>(
-          head.isEmpty() ? TimestampedOffset{} : TimestampedOffset{.offset = head.end - 1, .epoch = head.lastEpoch});
+      return Result<TimestampedOffset>(head.end <= std::max(head.start, hidden_.end())
+                                           ? TimestampedOffset{}
+                                           : TimestampedOffset{.offset = head.end - 1, .epoch = head.lastEpoch});
     default: break;
   }
 
@@ -136,7 +140,7 @@ kj::Promise<Result<TimestampedOffset>> Partition::offsetForTime(int64_t timestam
         if (!found) co_return found;
       }
       if (found->offset.value() < 0 || timestamp == storage::kMaxTimestamp) {
-        const Result<TimestampedOffset> local = co_await self.log_->offsetForTime(timestamp);
+        const Result<TimestampedOffset> local = co_await self.log_->offsetForTime(timestamp, tiered.first);
         if (self.stopped_) co_return *self.stopped_;
         if (!local) co_return local;
         if (self.localStart() > tiered.end) continue;  // neither search has seen what was deleted locally meanwhile

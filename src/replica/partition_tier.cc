@@ -13,12 +13,12 @@ void Partition::setTier(Tier* tier) {
 }
 
 void Partition::setTierHead(metadata::TierHeadRef head) {
-  const Offset before = logStart();
+  const Offset before = storedStart();
   tiered_.setHead(std::move(head));
   if (stopped_) return;
   tierChanged();
   alignStartsAfterDiscard();
-  if (logStart() == before) return;
+  if (storedStart() == before) return;
   watcher_.startMoved(*this);
   if (isFollower() && isRecalled()) watcher_.followAnew(*this);  // a later start can complete a recall
 }
@@ -81,7 +81,7 @@ void Partition::compareWithTier() {
     needsTierSeed_ = tier_ != nullptr && isNew && !head.isEmpty() && !settings_.remoteRecall;
   } else {
     needsTierSeed_ = !tiered_.agreesWith(*log_) || !tiered_.unfinishedTransactions(*log_).empty();
-    const Offset committed = std::min(std::max(head.start, head.end), log_->durableEnd());
+    const Offset committed = std::min(std::max({head.start, head.end, hidden_.committedEnd()}), log_->durableEnd());
     if (!needsTierSeed_ && committed > highWatermark_) setHighWatermark(committed);
   }
   // An empty head needs nothing from the store, so this also works on a node without one.
@@ -177,20 +177,20 @@ Co<Result<void>> Partition::applyTierSeed(TierSeed seed) {
 // --- DeleteRecords and recall
 
 Co<Result<Offset>> Partition::deleteTieredRecords(Offset before) {
-  if (before <= tierHead()->start && settings_.cleanup.deletes) co_return logStart();
+  if (before <= tierHead()->start && settings_.cleanup.deletes) co_return storedStart();
   if (tier_ == nullptr) {
     co_return failure(Error::kafkaStorageError, "{} is tiered, but node {} has no remote.log.storage.url", name_,
                       self_);
   }
   const std::shared_ptr<Partition> self = shared_from_this();
-  if (Result<void> moved = co_await tier_->moveStart(*this, std::max(before, logStart())); !moved)
+  if (Result<void> moved = co_await tier_->moveStart(*this, std::max(before, storedStart())); !moved)
     co_return moved.failure();
   if (stopped_) co_return *stopped_;
-  co_return logStart();
+  co_return storedStart();
 }
 
 bool Partition::isRecalled() const {
-  return settings_.remoteRecall && log_ != nullptr && !isCutting_ && log_->start() <= logStart() &&
+  return settings_.remoteRecall && log_ != nullptr && !isCutting_ && log_->start() <= storedStart() &&
          tiered_.agreesWith(*log_);
 }
 

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/saturating.h"
 #include "controller/dynamic_config.h"
+#include "controller/keeping.h"
 #include "controller/safety_settings.h"
 #include "replica/away_replicas.h"
 #include "replica/removal.h"
@@ -59,6 +60,7 @@ void Partitions::close() {
   subscription_ = nullptr;
   stopServing();
   healer_ = nullptr;
+  hider_ = nullptr;
   away_ = nullptr;
   following_ = nullptr;
   inSync_ = nullptr;
@@ -105,6 +107,12 @@ void Partitions::connect(Peers peers) {
   tasks_.add(endSilentSessions());
 }
 
+void Partitions::keepDeleted(AlterHidden alter) {
+  hider_ = std::make_unique<Hider>(
+      shard_, self_, durationOfMs(config_.settings().retentionCheckMs),
+      [this](const TopicIdPartition& id) { return find(id); }, std::move(alter));
+}
+
 void Partitions::watchDisks(Withdraw withdraw, std::function<void(std::string)> endNode) {
   away_ = std::make_unique<AwayReplicas>(shard_, self_, static_cast<Healer::Home&>(*this), logs_, config_,
                                          std::move(withdraw), std::move(endNode));
@@ -148,6 +156,7 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
   for (const TopicIdPartition& id : delta.tierHeads) {
     if (Partition* partition = find(id)) partition->setTierHead(image->tierHead(id));
   }
+  followHidden(delta);
   if (controller::changesConfigOf(self_, delta) || controller::changesSafetySettings(delta)) {
     config_ = controller::configOf(self_, started_, *image);
     topicDefaults_ = controller::enforcedTopicDefaults(config_.settings().topicDefaults, *image);
@@ -181,6 +190,15 @@ void Partitions::followLinks() {
     if (was == is || !image_->topic(id.topic)) continue;
     partition->asLink().setTopic(is);
     if (!was || !is || was->state != is->state) partition->setSettings(settingsOf(partition->name().topic));
+  }
+}
+
+void Partitions::followHidden(const metadata::Delta& delta) {
+  for (const TopicIdPartition& id : delta.hidden)
+    if (Partition* partition = find(id)) partition->hidden().setRecord(image_->hidden(id), image_->offset());
+  for (const TopicId& topic : delta.formerRetentions) {
+    for (auto at = partitions_.lower_bound({topic, 0}); at != partitions_.end() && at->first.topic == topic; ++at)
+      at->second->hidden().setFormerRetention(image_->formerRetention(topic));
   }
 }
 
@@ -288,6 +306,9 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
       partition->setRemoteReader(self.remote_);
       partition->asLink().setTopic(self.image_->links().topic(id.topic));
       partition->setTierHead(self.image_->tierHead(id));
+      if (const metadata::HiddenRef hidden = self.image_->hidden(id))
+        partition->hidden().setRecord(hidden, self.image_->offset());
+      partition->hidden().setFormerRetention(self.image_->formerRetention(id.topic));
       partition->setSettings(self.settingsOf(name.topic));
       partition->setAssignment(*assignment);
       partition->show(self.metrics_);
@@ -527,6 +548,39 @@ Partitions::Counts Partitions::counts() const {
     counts.bytes += partition->sizeBytes();
   }
   return counts;
+}
+
+// --- hidden records
+
+void Partitions::hides(Partition& partition) {
+  if (hider_) hider_->watch(partition.id());
+}
+
+Duration Partitions::keptFor(const Partition& partition) const {
+  const metadata::TopicRef topic = image_->topic(partition.id().topic);
+  const bool isKept =
+      hider_ && topic && controller::whyNotKept(*image_, config_.settings(), *topic) == controller::NotKept::no;
+  return isKept ? durationOfMs(config_.settings().restoreWindowMs) : 0s;
+}
+
+void Partitions::evict(const TopicIdPartition& id, Offset below) {
+  if (hider_) hider_->evict(id, below);
+}
+
+std::map<DiskIndex, uint64_t> Partitions::hiddenBytes() const {
+  std::map<DiskIndex, uint64_t> bytes;
+  for (const auto& [id, hidden] : image_->allHidden())
+    if (const auto held = partitions_.find(id); held != partitions_.end())
+      bytes[held->second->disk()] += held->second->hidden().localBytes();
+  return bytes;
+}
+
+std::vector<HiddenSegment> Partitions::hiddenSegments() const {
+  std::vector<HiddenSegment> segments;
+  for (const auto& [id, hidden] : image_->allHidden())
+    if (const auto held = partitions_.find(id); held != partitions_.end())
+      std::ranges::move(held->second->hidden().segments(), std::back_inserter(segments));
+  return segments;
 }
 
 // --- consumers

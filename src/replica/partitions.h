@@ -13,6 +13,7 @@
 #include "metrics/registry.h"
 #include "replica/following.h"
 #include "replica/healer.h"
+#include "replica/hider.h"
 #include "replica/in_sync.h"
 #include "replica/partition.h"
 #include "replica/served_follower.h"
@@ -49,6 +50,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   // Once, at any time before close(): until then nothing is followed or proposed. What `peers` points at outlives
   // close().
   void connect(Peers peers);
+  // Before the first image. Without this call, no deleted record is kept.
+  void keepDeleted(AlterHidden alter);
   // On a node with several disks, before the first image; see AwayReplicas.
   void watchDisks(Withdraw withdraw, std::function<void(std::string)> endNode);
   // Null detaches them. They must be detached before they are destroyed.
@@ -92,6 +95,12 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
 
   bool isCleanupPaused() const { return config_.settings().cleanupPaused; }
   std::vector<TopicIdPartition> ledWithRetentionPolicy() const;
+
+  // Hidden records, by disk and by segment. evict() asks for their removal below that offset, on all replicas.
+  std::map<DiskIndex, uint64_t> hiddenBytes() const;
+  std::vector<HiddenSegment> hiddenSegments() const;
+  void evict(const TopicIdPartition& id, Offset below);
+  void setNearlyFull(std::set<DiskIndex> disks) { nearlyFull_ = std::move(disks); }  // those keep nothing
 
   // For DescribeLogDirs.
   struct Usage {
@@ -156,6 +165,9 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   void hasCandidate(Partition& partition) override;
   void followAnew(Partition& partition) override;
   void durableHere(Partition& partition) override;
+  void hides(Partition& partition) override;
+  Duration keptFor(const Partition& partition) const override;
+  bool isNearlyFull(DiskIndex disk) const override { return nearlyFull_.contains(disk); }
 
   Partition* partitionOf(const TopicIdPartition& id) override { return find(id); }
   const metadata::Image& image() const override { return *image_; }
@@ -179,6 +191,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   Co<void> remove(TopicIdPartition id, TopicPartition name, storage::Removal how);
   void noteOffline(Partition& partition);
   void followLinks();
+  void followHidden(const metadata::Delta& delta);
   void tuneThrottles();
   void applySettings(const std::string& topic);
   kj::Promise<void> open(TopicIdPartition id, TopicPartition name);
@@ -217,6 +230,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   std::unique_ptr<InSync> inSync_;
   std::unique_ptr<Following> following_;
   std::unique_ptr<Healer> healer_;
+  std::unique_ptr<Hider> hider_;
+  std::set<DiskIndex> nearlyFull_;
   std::unique_ptr<AwayReplicas> away_;
   uint64_t refills_ = 0;
   Tasks tasks_;

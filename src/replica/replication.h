@@ -38,6 +38,7 @@ struct FollowPlace {
   Offset compacted{0};        // storage::Log::compactedEnd()
   bool isRecalled = false;    // Partition::isRecalled()
   bool hasConsumers = false;  // they wait for each new high watermark
+  int64_t hiddenVersion = 0;  // the last one that it has heard in this leader epoch
 };
 
 struct FollowRequest {
@@ -58,6 +59,7 @@ struct DurableReport {
   Offset durable{-1};
   Offset logStart{0};
   Offset compacted{0};
+  int64_t hiddenVersion = 0;
 };
 
 // News of one partition. `error`: notLeaderOrFollower, fencedLeaderEpoch, offsetOutOfRange (begin anew at logStart),
@@ -81,6 +83,8 @@ struct Followed {
   Offset compactedEverywhere{0};       // the leader's storage::Log::compactedEverywhere()
   storage::CompactionLimit compacted;  // its compactionDone(); a leader of 0.8.0 sets no limit
   Offset segmentBase{-1};              // of the leader's segment that has the bytes, or its end; -1: 0.9.0 or 0.8.0
+  Offset hiddenEnd{0};                 // the leader's HiddenRecords::committedEnd()
+  int64_t hiddenVersion = 0;
 };
 
 struct FollowResponse {

@@ -57,19 +57,20 @@ class LeaderRole {
   void advanceCompacted();
   bool mayHaveMissedRecall(NodeId node) const;
   bool mayHaveBeenReplaced() const;  // another replica could be elected, and none of those follows this leader
-  kj::Promise<void> whenAllBeginAt(Offset start);
+  kj::Promise<void> whenAllBeginAt(Offset start);  // and hide what this replica hides now
   void releaseDeletions();
   void endWaits();
 
  private:
   struct Deletion {
     Offset end;
+    int64_t hiddenVersion;
     kj::Own<kj::PromiseFulfiller<void>> passed;  // or the wait is over for another reason
   };
 
   bool isActive() const;  // the partition leads and has not stopped
   bool hasEligibleToDrop() const;
-  void heardFrom(NodeId node, Offset compacted);
+  void heardFrom(NodeId node, Offset compacted, int64_t hiddenVersion);
   void lookAtFollowers(bool mayEnter);
   OffsetRange wantedOfFollowers() const;
   storage::Log& log() const;  // not after the partition has stopped

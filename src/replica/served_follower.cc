@@ -111,6 +111,7 @@ void ServedFollower::report(const std::vector<DurableReport>& reports) {
       place.durable = std::max(place.durable, report.durable);
       place.logStart = std::max(place.logStart, report.logStart);
       place.compacted = report.compacted;
+      place.hiddenVersion = report.hiddenVersion;
       continue;
     }
     if (Partition* partition = home_->partitionOf(report.id)) partition->asLeader().report(who_, report);
@@ -163,7 +164,8 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
       left -= std::min(left, news.length);
       if (throttle) throttle->spend(news.length, shard_.now());
     } else if (kept.place.from >= partition->logEnd()) {
-      bool isQuiet = news.highWatermark == kept.toldHighWatermark && news.logStart == kept.toldStart &&
+      const bool hidesOthers = news.hiddenVersion != kept.toldHiddenVersion;
+      bool isQuiet = news.highWatermark == kept.toldHighWatermark && news.logStart == kept.toldStart && !hidesOthers &&
                      news.compactedEverywhere == kept.toldCompactedEverywhere && news.compacted == kept.toldCompacted;
       if (isQuiet) {
         notDue(kept);
@@ -171,6 +173,7 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
       }
       isNews_ |= partition->asLeader().isReadElsewhere();
       isNews_ |= kept.toldStart.value() >= 0 && news.logStart != kept.toldStart;  // somebody may wait for that
+      isNews_ |= hidesOthers;
     } else {
       continue;  // there is more than fits, or it is not in memory yet
     }
@@ -199,6 +202,7 @@ void ServedFollower::noteTold(const FollowResponse& response) {
     kept.toldStart = isRefusal ? Offset(-1) : news.logStart;
     kept.toldCompactedEverywhere = news.compactedEverywhere;
     kept.toldCompacted = news.compacted;
+    kept.toldHiddenVersion = news.hiddenVersion;
     kept.isAwaited = isRefusal || news.length > 0;
     notDue(kept);
   }

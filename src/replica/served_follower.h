@@ -63,6 +63,7 @@ class ServedFollower final : public FollowerSession {
     Due::iterator due;
     Offset toldHighWatermark{-1};
     Offset toldStart{-1};
+    int64_t toldHiddenVersion = 0;
     Offset toldCompactedEverywhere{0};
     storage::CompactionLimit toldCompacted;
   };

@@ -33,6 +33,10 @@ class Tier {
   // Commits a new start in the partition's head. It needs the controller but not the store.
   // Without cleanup.policy=delete it asks the store, because it may only give up records that end with a lost object.
   virtual kj::Promise<Result<void>> moveStart(Partition& partition, Offset start) = 0;
+  // Whether the records below `start` end with an object that the store has lost. False also if the store cannot tell.
+  virtual kj::Promise<bool> hasLostRecords(Partition& partition, Offset start) = 0;
+  // Where the topic's present retention would move the stored start of a leader.
+  virtual Offset retainedStart(const Partition& partition) const = 0;
   // Where the records begin that only the store has, and whose upload a rollback of the metadata has lost. Consumers
   // must not skip them. nullopt: the leader has yet to look.
   virtual std::optional<Offset> lostStart(const Partition& partition) const = 0;

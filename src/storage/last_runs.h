@@ -1,9 +1,11 @@
 // LastRuns: what deletion and compaction last did to one log, and why. Kept in memory, for `mq explain`.
 #pragma once
 #include <optional>
+#include <span>
 #include <string>
 
 #include "base/types.h"
+#include "storage/retention.h"
 
 namespace mq::storage {
 
@@ -41,5 +43,8 @@ struct LastRuns {
 };
 
 const LastRuns& lastRunsOf(Log& log);
+void noteDeletion(Log& log, const std::optional<DeletionRun>& run);  // that has only hidden records, or was taken back
+// `start` is the end of one of the segments.
+DeletionRun retentionRunOf(std::span<const SegmentInfo> segments, RetentionRules rules, Offset start);
 
 }  // namespace mq::storage

@@ -106,8 +106,8 @@ Result<std::vector<AbortedTransaction>> Log::abortedTransactions(Offset first, O
 kj::Promise<void> Log::prepareRead(OffsetRange offsets, uint32_t bytesMax) {
   return detached<void>(parts_->tasks, parts_->reads.prepareRead(offsets, bytesMax)).catch_([](kj::Exception&&) {});
 }
-kj::Promise<Result<TimestampedOffset>> Log::offsetForTime(int64_t timestamp) {
-  return unlessAway(*parts_, parts_->reads.offsetForTime(timestamp));
+kj::Promise<Result<TimestampedOffset>> Log::offsetForTime(int64_t timestamp, Offset from) {
+  return unlessAway(*parts_, parts_->reads.offsetForTime(timestamp, from));
 }
 kj::Promise<Result<Buffer>> Log::producerSnapshotAt(Offset end) {
   return unlessAway(*parts_, parts_->reads.producerSnapshotAt(end));
@@ -117,6 +117,7 @@ kj::Promise<Result<Offset>> Log::deleteRecordsTo(Offset offset) {
   return unlessAway(*parts_, parts_->start.deleteRecordsTo(offset));
 }
 void Log::limitRetention(RetentionOwner owner, RetentionLimits limits) { parts_->start.limitRetention(owner, limits); }
+void Log::setHiddenEnd(Offset end) { parts_->start.setHiddenEnd(end); }
 void Log::enforceRetention() { parts_->start.enforceRetention(); }
 RetentionRules Log::retentionRules() const { return parts_->start.retentionRules(); }
 kj::Promise<Result<void>> Log::truncateTo(Offset offset, Removed removed) {
@@ -185,5 +186,6 @@ void Log::refreshMetrics() {
 }
 
 const LastRuns& lastRunsOf(Log& log) { return log.parts().lastRuns; }
+void noteDeletion(Log& log, const std::optional<DeletionRun>& run) { log.parts().lastRuns.deletion = run; }
 
 }  // namespace mq::storage

@@ -298,8 +298,8 @@ class Log final {
   // min(highWatermark, first offset of the oldest transaction that is open or whose marker is not below highWatermark).
   Offset lastStableOffset(Offset highWatermark) const;
   // The first record with a timestamp >= the one given; offset -1: none. The special timestamps above; latest is end(),
-  // so callers that mean the high watermark ask themselves.
-  kj::Promise<Result<TimestampedOffset>> offsetForTime(int64_t timestamp);
+  // so callers that mean the high watermark ask themselves. The log counts as starting at `from` or later.
+  kj::Promise<Result<TimestampedOffset>> offsetForTime(int64_t timestamp, Offset from = Offset(0));
   // The largest epoch at or below `epoch` and where it ends here; {-1, -1}: nothing is known of it.
   EpochBoundary epochEnd(LeaderEpoch epoch) const;
   std::vector<ProducerView> producers() const;
@@ -322,6 +322,8 @@ class Log final {
   // Moves the start up to `offset`; it need not be at a batch's beginning. Resolves with the start once that is
   // durable. OFFSET_OUT_OF_RANGE above end().
   kj::Promise<Result<Offset>> deleteRecordsTo(Offset offset);
+  // Clients have seen the records below this offset deleted already, so their removal frees the space at once.
+  void setHiddenEnd(Offset end);
   // Cuts everything at or above `offset` (a follower whose log diverged). Appends called later wait for it.
   kj::Promise<Result<void>> truncateTo(Offset offset, Removed removed = Removed::discard);
   // Throws everything away and begins anew at `offset` (a follower that is wholly behind its leader's start).

@@ -325,8 +325,9 @@ Result<std::vector<AbortedTransaction>> LogReads::abortedTransactions(Offset fir
   }
 }
 
-kj::Promise<Result<TimestampedOffset>> LogReads::offsetForTime(int64_t timestamp) {
+kj::Promise<Result<TimestampedOffset>> LogReads::offsetForTime(int64_t timestamp, Offset from) {
   using Answer = Result<TimestampedOffset>;
+  from = std::max(from, log_.start.offset());
   if (auto failure = log_.unusable(); failure && !log_.isClosing()) return Answer(std::move(*failure));
   switch (timestamp) {
     case kLatestTimestamp:
@@ -335,15 +336,14 @@ kj::Promise<Result<TimestampedOffset>> LogReads::offsetForTime(int64_t timestamp
     case kEarliestTimestamp:
     case kEarliestLocalTimestamp:
       return Answer(
-          TimestampedOffset{.offset = log_.start.offset(),
-                            .epoch = log_.appender.epochs().epochOf(log_.start.offset()).value_or(kNoLeaderEpoch)});
+          TimestampedOffset{.offset = from, .epoch = log_.appender.epochs().epochOf(from).value_or(kNoLeaderEpoch)});
     case kLatestTieredTimestamp:
     case kEarliestPendingUploadTimestamp: return Answer(TimestampedOffset{});  // nothing is tiered
     default: break;
   }
   auto paf = kj::newPromiseAndFulfiller<Answer>();
   auto& answer = *paf.fulfiller;
-  log_.tasks.add(timeLookUp(timestamp)
+  log_.tasks.add(timeLookUp(timestamp, from)
                      .then([&answer](Answer&& found) { answer.fulfill(kj::mv(found)); },
                            [this, &answer](kj::Exception&& reason) {
                              log_.home->shard.log().error("read-failed", "time look-up in {}: {}", log_.name,
@@ -354,18 +354,18 @@ kj::Promise<Result<TimestampedOffset>> LogReads::offsetForTime(int64_t timestamp
   return kj::mv(paf.promise);
 }
 
-Co<Result<TimestampedOffset>> LogReads::timeLookUp(int64_t timestamp) {
+Co<Result<TimestampedOffset>> LogReads::timeLookUp(int64_t timestamp, Offset from) {
   for (;;) {
     if (auto failure = log_.unusable(); failure && !log_.isClosing()) co_return std::move(*failure);
-    if (auto found = co_await tryTimeLookUp(timestamp)) co_return std::move(*found);
+    if (auto found = co_await tryTimeLookUp(timestamp, std::max(from, log_.start.offset())))
+      co_return std::move(*found);
   }
 }
 
 // On Pool::read, one segment at a time, in views that stay good whatever happens to the log meanwhile. nullopt: the
 // segments may have changed, so the search begins again.
-Co<std::optional<Result<TimestampedOffset>>> LogReads::tryTimeLookUp(int64_t timestamp) {
+Co<std::optional<Result<TimestampedOffset>>> LogReads::tryTimeLookUp(int64_t timestamp, Offset from) {
   using Answer = Result<TimestampedOffset>;
-  const Offset from = log_.start.offset();
   const Offset upper = log_.appender.end();
   const bool wantMax = timestamp == kMaxTimestamp;
   struct Candidate {

@@ -20,7 +20,7 @@ class LogReads {
   uint64_t bytesFrom(Offset from);
   Result<std::vector<AbortedTransaction>> abortedTransactions(Offset first, Offset end, LogSlice* missing);
   Co<void> prepareRead(OffsetRange offsets, uint32_t bytesMax);
-  kj::Promise<Result<TimestampedOffset>> offsetForTime(int64_t timestamp);
+  kj::Promise<Result<TimestampedOffset>> offsetForTime(int64_t timestamp, Offset from);
   kj::Promise<Result<Buffer>> producerSnapshotAt(Offset end);
   void checkAgain(Offset offset);  // Log::suspect()
 
@@ -41,8 +41,8 @@ class LogReads {
     Instant at;
   };
 
-  Co<Result<TimestampedOffset>> timeLookUp(int64_t timestamp);
-  Co<std::optional<Result<TimestampedOffset>>> tryTimeLookUp(int64_t timestamp);
+  Co<Result<TimestampedOffset>> timeLookUp(int64_t timestamp, Offset from);
+  Co<std::optional<Result<TimestampedOffset>>> tryTimeLookUp(int64_t timestamp, Offset from);
   Result<LogSlice> serve(Segment& segment, const ReadWish& wish, Slice slice, Disk disk);
   Co<void> readAgain(Offset offset);
   bool hasFinalIndexes(Segment& segment);

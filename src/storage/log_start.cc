@@ -23,7 +23,8 @@ void dropEpochsBelow(LogParts& log, Offset start) {
   if (!log.locks.has(LogOp::truncate)) log.derived.startWork();
 }
 
-// `start` is the end of one of the segments.
+}  // namespace
+
 DeletionRun retentionRunOf(std::span<const SegmentInfo> segments, RetentionRules rules, Offset start) {
   const SegmentInfo& newest = *std::ranges::find(segments, start, &SegmentInfo::end);
   rules.bytes = -1;
@@ -35,8 +36,6 @@ DeletionRun retentionRunOf(std::span<const SegmentInfo> segments, RetentionRules
           .maxTimestamp = newest.maxTimestamp,
           .lastAppend = newest.lastAppend};
 }
-
-}  // namespace
 
 // Under LogAppendTime the timestamps come from the leader's wall clock, which may have been behind.
 std::vector<SegmentInfo> agedSegments(const LogParts& log) {
@@ -56,11 +55,12 @@ kj::Promise<Result<Offset>> LogStart::deleteRecordsTo(Offset offset) {
   if (offset <= storedStart_) return Result<Offset>(storedStart_);  // a crash may still undo a later one
   auto paf = kj::newPromiseAndFulfiller<Result<Offset>>();
   if (offset > start_) {
-    log_.lastRuns.deletion =
-        DeletionRun{.at = log_.home->shard.wallNow(),
-                    .reason = trimming_ ? DeletionRun::Reason::fullDisk : DeletionRun::Reason::request,
-                    .first = start_,
-                    .end = offset};
+    if (offset > hiddenEnd_)
+      log_.lastRuns.deletion =
+          DeletionRun{.at = log_.home->shard.wallNow(),
+                      .reason = trimming_ ? DeletionRun::Reason::fullDisk : DeletionRun::Reason::request,
+                      .first = start_,
+                      .end = offset};
     advanceStart(offset, kj::mv(paf.fulfiller));
   } else {  // asked again: the first time is not stored yet, or could not be
     storeStart(kj::mv(paf.fulfiller));
@@ -100,7 +100,8 @@ Co<void> LogStart::storeStartNow(Offset start, Answer answer) {
   if (stored) {
     storedStart_ = std::max(storedStart_, start);
     dropEpochsBelow(log_, std::min(start, start_));
-    if (log_.home->shortage != DiskShortage::none) sealIfDeleted();  // else later: Kafka Streams trims all the time
+    // Otherwise later: Kafka Streams trims all the time.
+    if (log_.home->shortage != DiskShortage::none || start <= hiddenEnd_) sealIfDeleted();
     dropSegmentsBelowStart();
   }
   trimming_ = false;
@@ -186,6 +187,7 @@ void LogStart::dropSegmentsBelowStart() {
   if (log_.offline() || log_.isRemoved()) return;
   std::vector<std::string> paths;
   const Offset below = std::min(storedStart_, log_.journal.voidEnd());
+  const bool isHidden = !log_.segments.empty() && log_.segments.begin()->first < hiddenEnd_;
   while (log_.segments.size() > 1 && std::next(log_.segments.begin())->first <= below) {
     Segment& segment = *log_.segments.begin()->second.segment;
     if (!log_.derived.isDiskFull() && log_.derived.isPending(segment.base())) break;
@@ -216,12 +218,12 @@ void LogStart::dropSegmentsBelowStart() {
     ++log_.home->figures.deletedSegments;
     log_.metrics.deletedBytes.add(bytes);
   }
-  if (!paths.empty()) unlinkLater(std::move(paths));
+  if (!paths.empty()) unlinkLater(std::move(paths), isHidden);
 }
 
 // After file.delete.delay.ms, or at once where the space is needed. What a stop leaves over, recovery removes.
-void LogStart::unlinkLater(std::vector<std::string> paths) {
-  const bool now = trimming_ || log_.home->shortage != DiskShortage::none || log_.copy == CopyState::paused;
+void LogStart::unlinkLater(std::vector<std::string> paths, bool isHidden) {
+  const bool now = isHidden || trimming_ || log_.home->shortage != DiskShortage::none || log_.copy == CopyState::paused;
   log_.home->unlinking += now;
   log_.tasks.add(log_.home->shard.after(durationOfMs(now ? 0 : log_.settings().fileDeleteDelayMs))
                      .then([&shard = log_.home->shard, paths = std::move(paths)]() mutable {
@@ -299,7 +301,7 @@ void LogStart::enforceRetention() {
     return;
   }
   log_.home->shard.log().info("retention", "{}: log start moves from {} to {}", log_.name, start_, start);
-  log_.lastRuns.deletion = retentionRunOf(segments, rules, start);
+  if (start > hiddenEnd_) log_.lastRuns.deletion = retentionRunOf(segments, rules, start);
   advanceStart(start, {});
 }
 

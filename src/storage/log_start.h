@@ -32,6 +32,7 @@ class LogStart {
   // As in Log.
   kj::Promise<Result<Offset>> deleteRecordsTo(Offset offset);
   void limitRetention(RetentionOwner owner, RetentionLimits limits) { limits_[static_cast<size_t>(owner)] = limits; }
+  void setHiddenEnd(Offset end) { hiddenEnd_ = end; }
   void enforceRetention();
   RetentionRules retentionRules() const;
   bool isStalled() const;
@@ -47,7 +48,7 @@ class LogStart {
   Co<std::optional<Failure>> lowerTo(Offset start);  // the segments reach back to it; throws I/O errors
 
   void dropSegmentsBelowStart();
-  void unlinkLater(std::vector<std::string> paths);
+  void unlinkLater(std::vector<std::string> paths, bool isHidden = false);
 
  private:
   void advanceStart(Offset start, Answer answer);
@@ -61,6 +62,7 @@ class LogStart {
   LogParts& log_;
   Offset start_;
   Offset storedStart_;  // what a crash would find
+  Offset hiddenEnd_{0};
   bool trimming_ = false;
   struct Stall {
     Offset highWatermark;

@@ -35,6 +35,7 @@ void fieldsOf(auto& io, ViewOf<ObjectEntry> auto& v) {
 void fieldsOf(auto& io, ViewOf<Manifest> auto& v) {
   io(v.folder, v.attempt, v.topicName, v.partitionCount, v.written, v.nextProducerId, v.start, v.compactedEnd);
   io(v.pages, v.objects, v.epochs, v.snapshotFolder, v.snapshotAttempt, v.adopted);
+  if (io.hasLast(v.hiddenEnd != Offset(0))) io(v.hiddenEnd);
 }
 
 // Integers have their own width. A list or string is a uint32 count and its items.
@@ -42,6 +43,8 @@ struct FieldWriter {
   ByteWriter out;
 
   void operator()(const auto&... fields) { (write(fields), ...); }
+  // An optional last field. Releases up to 0.9.0 refuse an object that has it.
+  static bool hasLast(bool isSet) { return isSet; }
 
   template <class T>
   void write(const T& field) {
@@ -66,6 +69,7 @@ struct FieldReader {
   ByteReader in;
 
   void operator()(auto&... fields) { (read(fields), ...); }
+  bool hasLast(bool) const { return in.ok() && !in.atEnd(); }
 
   template <class T>
   void read(T& field) {

@@ -58,6 +58,7 @@ struct Manifest {
   WallMs written = kNoTimestamp;
   ProducerId nextProducerId{0};  // of the cluster, when the manifest was written
   Offset start{0};               // the log start then; it may lie inside the first object
+  Offset hiddenEnd{0};           // clients saw no record below it then; 0: the partition hid nothing
   Offset compactedEnd{0};
   std::vector<ObjectEntry> objects;         // ascending, without gap or overlap
   std::vector<Page> pages;                  // the stored form of the oldest objects; putManifest() maintains it

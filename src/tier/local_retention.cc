@@ -20,9 +20,10 @@ storage::Log* LocalRetention::log() const {
 storage::RetentionRules LocalRetention::rules(const storage::Log& log, Segments segments, Offset keepFrom) const {
   const config::TopicSettings& settings = partition_.settings();
   const Offset committed = std::min({partition_.tieredEnd(), partition_.highWatermark(), log.durableEnd(), keepFrom});
-  storage::RetentionRules rules{.now = context_.wall.now(),
-                                .start = std::max(log.start(), std::min(head().start, committed)),
-                                .keepFrom = std::min(committed, segments.back().base)};
+  storage::RetentionRules rules{
+      .now = context_.wall.now(),
+      .start = std::max(log.start(), std::min(std::max(head().start, partition_.hidden().end()), committed)),
+      .keepFrom = std::min(committed, segments.back().base)};
   if (settings.remoteRecall) return rules;
   rules.ms = localRetentionMs(settings);
   rules.bytes = localRetentionBytes(settings);

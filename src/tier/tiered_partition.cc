@@ -156,17 +156,44 @@ kj::Promise<Result<void>> TieredPartition::unlessSettingsChange(kj::Promise<Resu
   }));
 }
 
-void TieredPartition::applyRetention(storage::Log& log) {
-  if (isMovingStart_) return;
+storage::RetentionDecision TieredPartition::decideRetention(storage::Log& log, Offset start,
+                                                            const config::TopicSettings& limits) const {
   // Without their manifest, the tiered records expire together, when the newest of them does.
   const ObjectEntry whole{.offsets = {head().start, head().end},
                           .bytes = static_cast<uint64_t>(head().bytes),
                           .ageFrom = head().maxTimestamp < WallMs(0) ? context_.wall.now() : head().maxTimestamp};
-  if (!hasManifest() && !problem_) return;
   const std::span<const ObjectEntry> tiered = hasManifest() ? objects() : std::span(&whole, 1);
+  return decideTotalRetention(tiered, storage::committedSegmentsOf(log), {start, deletable().end}, limits,
+                              context_.wall.now());
+}
+
+Offset TieredPartition::retainedStart() const {
+  const Offset start = partition_->storedStart();
+  return isLeading() ? decideRetention(*partition_->tieredLog(), start, settings()).start : start;
+}
+
+void TieredPartition::hideExpired(storage::Log& log) {
   const Offset start = partition_->logStart();
-  const storage::RetentionDecision decision =
-      decideTotalRetention(tiered, storage::committedSegmentsOf(log), deletable(), settings(), context_.wall.now());
+  const storage::RetentionDecision decision = decideRetention(log, start, settings());
+  if (decision.start <= start || (decision.rollsActive && !log.roll())) return;
+  const auto reason =
+      settings().retentionBytes < 0 ? storage::DeletionRun::Reason::time : storage::DeletionRun::Reason::size;
+  partition_->hidden().expire({.at = shard_.wallNow(), .reason = reason, .first = start, .end = decision.start});
+}
+
+// The former retention removes records. The present one hides what it leaves.
+void TieredPartition::applyRetention(storage::Log& log) {
+  if (isMovingStart_ || (!hasManifest() && !problem_)) return;
+  std::optional<config::TopicSettings> former;
+  if (partition_->hidden().formerRetention()) {
+    const metadata::Retention limits = partition_->removingRetention();
+    former = settings();
+    former->retentionMs = limits.ms;
+    former->retentionBytes = limits.bytes;
+  }
+  const Offset start = partition_->storedStart();
+  const storage::RetentionDecision decision = decideRetention(log, start, former ? *former : settings());
+  if (decision.start <= start && partition_->hidden().mayHideByRetention()) return hideExpired(log);
   if (decision.start <= start || (decision.rollsActive && !log.roll())) return;
   shard_.log().info("retention", "{}: log start moves from {} to {}", partition_->name(), start, decision.start);
   isMovingStart_ = true;
@@ -181,17 +208,17 @@ void TieredPartition::applyRetention(storage::Log& log) {
 
 std::vector<storage::SegmentInfo> TieredPartition::dueSegments() const {
   const storage::Log& log = *partition_->tieredLog();
-  const Offset stable = std::min(partition_->lastStableOffset(), log.durableEnd());
+  const Offset stable = std::min(partition_->storedLastStable(), log.durableEnd());
   std::vector<storage::SegmentInfo> segments = log.segments();
   if (log.isStalled() && stable < log.sealedEnd()) storage::endSegmentAt(segments, stable);
-  const Segments due =
-      dueForUpload(segments, {std::max(head().end, partition_->logStart()), stable}, settings(), context_.wall.now());
+  const Segments due = dueForUpload(segments, {std::max(head().end, partition_->storedStart()), stable}, settings(),
+                                    context_.wall.now());
   return {due.begin(), due.end()};
 }
 
 bool TieredPartition::needsRecall() const {
   return settings().remoteRecall && !head().isEmpty() && partition_->tieredLog() != nullptr &&
-         partition_->localStart() > partition_->logStart();
+         partition_->localStart() > partition_->storedStart();
 }
 
 bool TieredPartition::endsRecall() const {
@@ -207,7 +234,12 @@ bool TieredPartition::needsUpload() const {
 
 // A restore takes the log start from the manifest, so every move of the start is written.
 bool TieredPartition::needsTrim() const {
-  return isLeading() && manifest_ && hasManifest() && (manifest_->start < partition_->logStart() || isManifestLost_);
+  return isLeading() && manifest_ && hasManifest() &&
+         (manifest_->start < partition_->storedStart() || manifest_->hiddenEnd != hiddenEnd() || isManifestLost_);
+}
+
+Offset TieredPartition::hiddenEnd() const {
+  return partition_->logStart() > partition_->storedStart() ? partition_->logStart() : Offset(0);
 }
 
 std::optional<Offset> TieredPartition::compactionEnd() const {
@@ -380,7 +412,7 @@ Co<Result<void>> TieredPartition::changeHead() {
   if (!changed) uploaded_.reset();  // the trim takes its sequence, so the sweep may free its objects
   if (changed && needsUpload()) changed = co_await context_.store.awaitPermit(&StoreAccess::write);
   if (changed && needsUpload())
-    co_await prepareToPin(*partition_->tieredLog(), dueSegments(), std::max(head().end, partition_->logStart()));
+    co_await prepareToPin(*partition_->tieredLog(), dueSegments(), std::max(head().end, partition_->storedStart()));
   if (changed && needsUpload() && hasManifest()) changed = co_await upload();
   co_return changed;
 }
@@ -432,14 +464,14 @@ Co<Result<void>> TieredPartition::upload() {
     uploaded_.reset();
     if (Result<void> admitted = admitAttempt(); !admitted) co_return admitted;
     Result<PinnedSegments> pinned =
-        pinSegments(*partition_->tieredLog(), dueSegments(), std::max(head().end, partition_->logStart()));
+        pinSegments(*partition_->tieredLog(), dueSegments(), std::max(head().end, partition_->storedStart()));
     if (!pinned) co_return pinned.failure();
     const size_t count = pinned->segments.size();
     if (count == 0) {
       readableAt_ = shard_.now() + durationOfMs(context_.settings.remoteTaskMs) / 2;
       co_return Result<void>();
     }
-    MQ_CHECK(pinned->segments.back().offsets.end <= partition_->lastStableOffset(), partition_->name());
+    MQ_CHECK(pinned->segments.back().offsets.end <= partition_->storedLastStable(), partition_->name());
     const int64_t claim = metadata::storeClaimOf(*context_.image).generation;
     Result<Manifest> manifest = co_await uploadSegments(context_.store, *partition_, std::move(*pinned), nextManifest(),
                                                         objectSizesOf(context_.settings));
@@ -541,7 +573,8 @@ Manifest TieredPartition::nextManifest() {
     next.partitionCount = topic->partitionCount();
   next.written = shard_.wallNow();
   next.nextProducerId = ProducerId(context_.image->nextProducerId());
-  dropBelow(next, partition_->logStart());
+  dropBelow(next, partition_->storedStart());
+  next.hiddenEnd = hiddenEnd();
   return next;
 }
 
@@ -582,7 +615,7 @@ Co<Result<void>> TieredPartition::commit(Manifest manifest) {
 }
 
 Co<Result<void>> TieredPartition::commitWithoutManifest() {
-  const Offset start = partition_->logStart();
+  const Offset start = partition_->storedStart();
   return commitHead({.sequence = head().sequence + 1, .manifest = {}, .start = start, .end = start});
 }
 
@@ -621,7 +654,7 @@ PartitionStatus TieredPartition::status() const {
   const std::string ofStore = context_.store.access().problem;  // the broker reports it once for all partitions
   if (status.isLeader && settings().remoteStorage && !settings().remoteRecall && !settings().remoteCopyDisabled) {
     for (const storage::SegmentInfo& segment : partition_->segments())
-      if (!segment.isActive && segment.end > std::max(head().end, partition_->logStart()))
+      if (!segment.isActive && segment.end > std::max(head().end, partition_->storedStart()))
         status.lagBytes += segment.bytes;
   }
   // A job that waits for a slot, or whose request is still being repeated, has not failed yet.

@@ -47,6 +47,7 @@ class TieredPartition {
   bool hasManifest() const;                      // that of the head
   std::span<const ObjectEntry> objects() const;  // of the manifest that is loaded
   OffsetRange deletable() const;                 // by retention.ms and retention.bytes
+  Offset retainedStart() const;                  // as replica::Tier has it
   const LocalRetention& localRetention() const { return local_; }
 
  private:
@@ -57,7 +58,11 @@ class TieredPartition {
 
   void followEpoch();
   kj::Promise<Result<void>> unlessSettingsChange(kj::Promise<Result<void>> removal);
+  storage::RetentionDecision decideRetention(storage::Log& log, Offset start,
+                                             const config::TopicSettings& limits) const;
   void applyRetention(storage::Log& log);
+  void hideExpired(storage::Log& log);
+  Offset hiddenEnd() const;  // for a manifest
   void watchPredecessors();
   Co<void> patrol();
 

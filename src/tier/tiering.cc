@@ -151,10 +151,21 @@ kj::Promise<Result<void>> Tiering::moveStart(replica::Partition& partition, Offs
   return proposeStart(partition.shared_from_this(), start);
 }
 
+kj::Promise<bool> Tiering::hasLostRecords(replica::Partition& partition, Offset start) {
+  return kj::Promise<Result<bool>>(isLostBefore(store_, *partition.tierHead(), start))
+      .then([](const Result<bool>& isLost) { return isLost.value_or(false); }, [](kj::Exception&&) { return false; });
+}
+
+Offset Tiering::retainedStart(const replica::Partition& partition) const {
+  const TieredPartition* tiered = find(partition.id());
+  return tiered != nullptr ? tiered->retainedStart() : partition.storedStart();
+}
+
 Co<Result<void>> Tiering::proposeStart(std::shared_ptr<replica::Partition> partition, Offset start) {
   const HeadProposer::Change change{partition->id(), partition->leaderEpoch(), {.manifest = {}, .start = start}, true};
   // A leader that needs a seed asks only if the store has lost it.
-  if (!partition->settings().cleanup.deletes && !partition->needsTierSeed()) {
+  const bool isHidden = start > partition->storedStart() && start <= partition->hidden().end();
+  if (!partition->settings().cleanup.deletes && !partition->needsTierSeed() && !isHidden) {
     const metadata::TierHeadRef head = partition->tierHead();
     const Result<bool> isLost = co_await isLostBefore(store_, *head, start);
     if (!isLost) co_return isLost.failure();

@@ -56,6 +56,8 @@ class Tiering final : private replica::Tier {
  private:
   void changed(replica::Partition& partition) override;
   kj::Promise<Result<void>> moveStart(replica::Partition& partition, Offset start) override;
+  kj::Promise<bool> hasLostRecords(replica::Partition& partition, Offset start) override;
+  Offset retainedStart(const replica::Partition& partition) const override;
   std::optional<Offset> lostStart(const replica::Partition& partition) const override;
 
   void follow(const metadata::ImageRef& image, const metadata::Delta& delta);

@@ -45,7 +45,12 @@ void addDeletions(SegmentMap& map, const storage::Log& log, const tier::TieredPa
                   tier::Segments segments, int64_t bytesPerSecond) {
   storage::RetentionRules rules = log.retentionRules();
   std::vector<storage::SegmentInfo> all(segments.begin(), segments.end());
-  if (map.settings.remoteStorage && tiered != nullptr) {
+  // Hidden segments and a former retention do not decide what clients see.
+  if (!map.settings.remoteStorage) {
+    std::erase_if(all,
+                  [&](const storage::SegmentInfo& segment) { return !segment.isActive && segment.end <= map.start; });
+    rules = {map.settings.retentionMs, map.settings.retentionBytes, rules.now, map.start, rules.keepFrom};
+  } else if (tiered != nullptr) {
     rules = tier::totalRetentionRules(tiered->deletable(), map.settings, rules.now);
     all = tier::objectsAndSegments(tiered->objects(), segments, map.start);
     const tier::PartitionStatus status = tiered->status();
@@ -83,8 +88,9 @@ Result<SegmentMap> mapOnShard(Shard& shard, replica::Partitions& partitions, con
                  .lastRuns = storage::lastRunsOf(*log)};
   const std::vector<storage::SegmentInfo> segments = log->segments();
   // The files of the segments below the local start are about to be removed.
-  const auto kept = std::ranges::find_if(
-      segments, [&](const storage::SegmentInfo& segment) { return segment.isActive || segment.end > log->start(); });
+  const auto kept = std::ranges::find_if(segments, [&](const storage::SegmentInfo& segment) {
+    return segment.isActive || segment.end > std::max(log->start(), map.start);
+  });
   if (tiered != nullptr) addRemoteSegments(map, tiered->objects(), kept == segments.end() ? map.end : kept->base);
   addLocalSegments(map, *partition, {kept, segments.end()});
   addDeletions(map, *log, tiered, segments, partition->bytesIn().perSecond(shard.now()));

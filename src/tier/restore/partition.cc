@@ -20,7 +20,7 @@ Co<Result<CheckedManifest>> checkManifest(StoreClient& store, TopicListings& lis
                                           Offset knownStart, bool skipMissing) {
   CheckedManifest checked;
   PartitionPlan& plan = checked.plan;
-  const Offset start = std::max(knownStart, manifest->start);
+  const Offset start = std::max({knownStart, manifest->start, manifest->hiddenEnd});
   plan.offsets = {start, std::max(start, manifest->end())};
   if (plan.offsets.first == plan.offsets.end) co_return checked;
   plan.manifest = manifest;
@@ -247,7 +247,7 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
     // A later manifest has its own start. After a rollback, the copied one may have passed other records.
     Offset start = attempt.sequence > source.copied.sequence ? Offset(0) : knownStart;
     if (attempt.sequence - 1 == source.copied.sequence && !mayBeLostCommit(source.copied, attempt) &&
-        (*manifest)->start < knownStart) {
+        std::max((*manifest)->start, (*manifest)->hiddenEnd) < knownStart) {
       const Result<std::vector<Mark>> marks = co_await listMarks(store, markPrefix(source.folder.cluster));
       if (!marks) co_return marks.failure();
       if (!suggestsRollback(*marks, attempt)) start = knownStart;  // a trim has overtaken the upload
@@ -311,6 +311,7 @@ Co<Result<metadata::TierHead>> writePartition(StoreClient& store, const Partitio
   manifest.written = store.shard().wallNow();
   manifest.nextProducerId = target.nextProducerId;
   manifest.start = head.start;
+  manifest.hiddenEnd = Offset(0);
   manifest.pages.clear();
   std::erase_if(manifest.objects, [&](const ObjectEntry& object) { return object.offsets.end <= head.start; });
 

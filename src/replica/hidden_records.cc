@@ -1,0 +1,336 @@
+#include "replica/hidden_records.h"
+
+#include <algorithm>
+
+#include "replica/partition.h"
+#include "storage/committed_segments.h"
+
+namespace mq::replica {
+namespace {
+
+using HidingCause = metadata::HidingStep::Cause;
+
+constexpr Duration kQueueReportedEvery = std::chrono::hours(1);
+constexpr Duration kStoreCheckedWithin = 1s;
+
+// The share of `bytes` that the offsets `part` have among the offsets `whole`.
+uint64_t bytesOfPart(uint64_t bytes, OffsetRange whole, OffsetRange part) {
+  const int64_t shared = std::min(whole.end, part.end) - std::max(whole.first, part.first);
+  if (shared <= 0) return 0;
+  return static_cast<uint64_t>(static_cast<double>(bytes) * static_cast<double>(shared) /
+                               static_cast<double>(whole.end - whole.first));
+}
+
+storage::RetentionRules presentRules(const storage::Log& log, const config::TopicSettings& settings) {
+  storage::RetentionRules rules = log.retentionRules();
+  rules.ms = settings.retentionMs;
+  rules.bytes = settings.retentionBytes;
+  return rules;
+}
+
+}  // namespace
+
+// --- what is hidden
+
+Offset HiddenRecords::epochEnd() const {
+  if (record_ == nullptr || replica_.log_ == nullptr) return Offset(0);
+  const std::vector<storage::EpochStart>& epochs = replica_.log_->epochs();
+  const auto later = std::ranges::upper_bound(epochs, record_->epoch, {}, &storage::EpochStart::epoch);
+  return later == epochs.end() ? replica_.log_->end() : later->start;
+}
+
+Offset HiddenRecords::committedEnd() const { return record_ ? std::min(record_->start, epochEnd()) : Offset(0); }
+
+Offset HiddenRecords::knownEnd() const {
+  return std::min(std::max(committedEnd(), leadersEnd_), replica_.highWatermark_);
+}
+
+bool HiddenRecords::leads() const { return replica_.isLeader() && replica_.tieredLog() != nullptr; }
+
+bool HiddenRecords::isNearlyFull() const {
+  return replica_.log_->shortage() != storage::DiskShortage::none || replica_.watcher_.isNearlyFull(replica_.disk());
+}
+
+void HiddenRecords::setRecord(metadata::HiddenRef record, int64_t metadataOffset) {
+  if (replica_.isStopped()) return;
+  const Offset before = end(), committed = committedEnd();
+  const bool wasQueue = record_ != nullptr && record_->isQueue;
+  record_ = std::move(record);
+  replica_.log_->setHiddenEnd(record_ ? record_->start : Offset(0));
+  if (record_ != nullptr && record_->isQueue && !wasQueue) reportQueueAt_ = shard_.now();
+  if (committedEnd() != committed) version_ = metadataOffset;
+  if (expiry_ && end() >= expiry_->run.end) storage::noteDeletion(*replica_.log_, std::exchange(expiry_, {})->run);
+  if (end() < before && replica_.storedStart() < before) storage::noteDeletion(*replica_.log_, std::nullopt);
+  if (version_ == metadataOffset) endMoved(before);
+  answers_.notify();
+  if (replica_.isLeader()) replica_.watcher_.hides(replica_);
+}
+
+void HiddenRecords::endMoved(Offset before) {
+  replica_.watcher_.startMoved(replica_);
+  if (end() != before) replica_.tierChanged();
+}
+
+void HiddenRecords::setFormerRetention(const metadata::FormerRetention* former) {
+  former_ = former != nullptr ? std::optional(former->limits) : std::nullopt;
+  replica_.limitRemovals();
+  if (former_ && replica_.isLeader()) replica_.watcher_.hides(replica_);
+}
+
+// The metadata of the new epoch has all that an earlier leader has told.
+void HiddenRecords::beginEpoch() {
+  leadersEnd_ = removedBelow_ = Offset(0);
+  leadersVersion_ = 0;
+  expiry_.reset();
+  if (!replica_.isLeader())
+    unreported_.reset();
+  else if (mayHideByRetention() || unreported_)
+    replica_.watcher_.hides(replica_);
+}
+
+void HiddenRecords::followLeader(Offset hiddenEnd, int64_t version) {
+  if (hiddenEnd == leadersEnd_ && version == leadersVersion_) return;
+  const Offset before = end();
+  leadersEnd_ = hiddenEnd;
+  leadersVersion_ = version;
+  endMoved(before);
+  replica_.watcher_.durableHere(replica_);
+}
+
+// --- sizes
+
+uint64_t HiddenRecords::localBytes() const {
+  const OffsetRange hidden{replica_.localStart(), end()};
+  if (hidden.first >= hidden.end) return 0;
+  uint64_t bytes = 0;
+  for (const storage::SegmentInfo& segment : replica_.segments())
+    bytes += bytesOfPart(segment.bytes, {segment.base, segment.end}, hidden);
+  return bytes;
+}
+
+HiddenStatus HiddenRecords::status() const {
+  const metadata::TierHead& head = *replica_.tierHead();
+  const Offset stored = replica_.storedStart();
+  HiddenStatus status{
+      .storedStart = stored,
+      .visibleStart = replica_.logStart(),
+      .retainedFrom = stored,
+      .localBytes = localBytes(),
+      .tieredBytes = bytesOfPart(static_cast<uint64_t>(head.bytes), {head.start, head.end}, {stored, end()})};
+  if (!leads() || !replica_.settings_.cleanup.deletes || stored >= status.visibleStart) return status;
+  storage::Log& log = *replica_.log_;
+  if (!replica_.settings_.remoteStorage) {
+    status.retainedFrom =
+        storage::decideRetention(storage::committedSegmentsOf(log), presentRules(log, replica_.settings_)).start;
+  } else if (replica_.tier_ != nullptr) {
+    status.retainedFrom = replica_.tier_->retainedStart(replica_);
+  }
+  return status;
+}
+
+std::vector<HiddenSegment> HiddenRecords::segments() const {
+  std::vector<HiddenSegment> found;
+  if (record_ == nullptr || !record_->isKept() || replica_.log_ == nullptr) return found;
+  // Local retention deletes the copies of tiered records, which costs no restore anything. That needs the store.
+  const Offset uploaded = isNearlyFull() ? Offset(0) : replica_.tieredEnd();
+  const Offset from = std::max({record_->removeBelow, replica_.localStart(), uploaded}), below = committedEnd();
+  size_t step = 0;
+  for (const storage::SegmentInfo& segment : replica_.segments()) {
+    if (segment.end <= from || segment.end > below || segment.bytes == 0) continue;
+    while (record_->endOf(step) < segment.end) ++step;
+    found.push_back({replica_.id_, replica_.disk(), segment.end, segment.bytes, record_->steps[step].first});
+  }
+  return found;
+}
+
+// --- trims
+
+// A trim is the way to give up damaged records, so that one is real.
+bool HiddenRecords::keepsTrim(Offset before) const {
+  const auto isGivenUp = [before](OffsetRange damage) { return damage.first < before; };
+  return before > replica_.storedStart() && replica_.settings_.cleanup.deletes &&
+         (record_ == nullptr || !record_->isQueue) && !isNearlyFull() && !replica_.isUnreadable() &&
+         std::ranges::none_of(replica_.damage(), isGivenUp) && replica_.watcher_.keptFor(replica_) > 0s;
+}
+
+Co<Result<Offset>> HiddenRecords::trim(Offset before, Duration patience) {
+  const std::shared_ptr<Partition> self = replica_.shared_from_this();
+  const uint64_t reign = replica_.asLeader_.reign();
+  bool keeps = keepsTrim(before);
+  if (keeps && replica_.tier_ != nullptr && !replica_.tierHead()->isEmpty()) {
+    auto unknown = shard_.after(std::min(kStoreCheckedWithin, patience / 2)).then([] { return false; });
+    const bool isRepair = co_await replica_.tier_->hasLostRecords(replica_, before).exclusiveJoin(kj::mv(unknown));
+    keeps = !isRepair;
+  }
+  if (keeps) co_await hideBelow(before, reign, shard_.now() + patience);
+  if (const std::optional<Failure> lost = replica_.lost(reign)) co_return *lost;
+  const Offset visible = replica_.logStart();
+  if (keeps && visible >= before) co_return Offset(0);
+  if (keeps) {
+    shard_.log().warning(
+        "records-not-kept",
+        "{}: the controller has not recorded the deletion of the offsets [{}, {}), so they are removed "
+        "and cannot be restored",
+        replica_.name_, visible, before);
+  }
+  const bool removesAny = before > replica_.storedStart();
+  const Result<Offset> removed = co_await replica_.removeRecords(before);
+  if (removed && removesAny) noteRemoved({visible, before}, HidingCause::trim);
+  co_return removed;
+}
+
+// Also ends when the controller refuses, at the deadline, and with the reign.
+Co<void> HiddenRecords::hideBelow(Offset before, uint64_t reign, Instant deadline) {
+  const uint64_t refusals = refusals_;
+  const Offset from = replica_.logStart();
+  const auto waiting = trims_.insert(before);
+  KJ_DEFER(trims_.erase(waiting));
+  while (!replica_.lost(reign) && replica_.logStart() < before && refusals_ == refusals && shard_.now() < deadline) {
+    replica_.watcher_.hides(replica_);
+    co_await answers_.wait().exclusiveJoin(shard_.after(deadline - shard_.now()));
+  }
+  if (from < before && end() >= before)
+    storage::noteDeletion(*replica_.log_, storage::DeletionRun{.at = shard_.wallNow(), .first = from, .end = before});
+}
+
+void HiddenRecords::noteRemoved(OffsetRange offsets, HidingCause cause) {
+  if (!leads() || replica_.watcher_.keptFor(replica_) == 0s) return;
+  if (unreported_) offsets = {unreported_->offsets.first, std::max(offsets.end, unreported_->offsets.end)};
+  unreported_ = {offsets, cause};
+  if (record_ == nullptr || !record_->isQueue || shard_.now() >= reportQueueAt_) replica_.watcher_.hides(replica_);
+}
+
+// --- retention
+
+// The former retention removes. The present one judges only what is left and visible.
+void HiddenRecords::applyRetention() {
+  storage::Log& log = *replica_.log_;
+  if (replica_.settings_.remoteStorage || !replica_.settings_.cleanup.deletes) return;  // tier/ calls expire()
+  log.enforceRetention();
+  const Offset start = replica_.logStart();
+  // As after a real trim, later records get a segment of their own. The log reports a failure.
+  if (start > log.start() && start >= log.end()) std::ignore = log.roll();
+  std::vector<storage::SegmentInfo> visible = storage::committedSegmentsOf(log);
+  std::erase_if(visible, [start](const storage::SegmentInfo& segment) { return segment.end <= start; });
+  storage::RetentionRules rules = presentRules(log, replica_.settings_);
+  rules.start = start;
+  const storage::RetentionDecision decision = storage::decideRetention(visible, rules);
+  if (decision.start <= start) return;
+  if (decision.rollsActive) std::ignore = log.roll();
+  if (leads()) expire(storage::retentionRunOf(visible, rules, decision.start));
+}
+
+void HiddenRecords::expire(const storage::DeletionRun& run) {
+  if (isNearlyFull() || replica_.watcher_.keptFor(replica_) == 0s) return removeExpired(run);
+  if (expiry_ && expiry_->run.end == run.end) return;
+  shard_.log().info("retention", "{}: log start moves from {} to {}; the records are kept for a restore",
+                    replica_.name_, run.first, run.end);
+  expiry_ = {run, replica_.partitionEpoch()};
+  replica_.watcher_.hides(replica_);
+}
+
+void HiddenRecords::removeExpired(const storage::DeletionRun& run) {
+  isRetentionDue_ = isRemoving_;
+  if (isRemoving_) return;
+  shard_.log().info("retention", "{}: log start moves from {} to {}", replica_.name_, run.first, run.end);
+  shard_.spawn(remove(run.end, HidingCause::retention));
+  storage::noteDeletion(*replica_.log_, run);
+}
+
+// --- removal
+
+Offset HiddenRecords::removalGoal() const {
+  if (record_ == nullptr) return Offset(0);
+  const Offset goal = replica_.storedStart() >= record_->start ? record_->start : record_->removeBelow;
+  return std::min({goal, epochEnd(), replica_.highWatermark_});
+}
+
+// `unkept`: the controller has not ordered the removal, and must hear of it.
+Co<void> HiddenRecords::remove(Offset before, std::optional<HidingCause> unkept) {
+  const std::shared_ptr<Partition> self = replica_.shared_from_this();
+  const LeaderEpoch epoch = replica_.leaderEpoch_;
+  const Offset visible = replica_.logStart();
+  isRemoving_ = true;
+  Result<Offset> removed = before;
+  if (!replica_.settings_.remoteStorage || before > replica_.storedStart())
+    removed = co_await Partition::orStorageError<Offset>(replica_.removeRecords(before));
+  isRemoving_ = false;
+  if (!removed) {  // the next check tries again
+    shard_.log().debug("retention", "{}: {}", replica_.name_, removed.failure().message);
+    co_return;
+  }
+  if (unkept) noteRemoved({visible, before}, *unkept);
+  if (!leads() || replica_.leaderEpoch_ != epoch) co_return;
+  removedBelow_ = std::max(removedBelow_, before);
+  replica_.watcher_.hides(replica_);
+}
+
+// If the controller cannot be reached, or its disk is full, this one must still not fill with deleted records.
+void HiddenRecords::evictionAnswered(Offset below) {
+  if (record_ == nullptr || record_->removeBelow >= below) return;
+  if (!leads() || replica_.isCutOff_ || isRemoving_ || !isNearlyFull() || below > end()) return;
+  shard_.log().warning("records-not-kept", "{}: the deleted records below offset {} are removed for lack of space",
+                       replica_.name_, below);
+  shard_.spawn(remove(below, HidingCause::trim));
+}
+
+bool HiddenRecords::check(bool checksRetention) {
+  if (replica_.isStopped() || !replica_.isLeader()) return false;
+  if (leads() && !replica_.isCutOff_) {
+    if (const Offset goal = removalGoal(); goal > removedBelow_ && !isRemoving_)
+      shard_.spawn(remove(goal, std::nullopt));
+    const bool isDue = std::exchange(isRetentionDue_, false) || checksRetention;
+    if (leads() && mayHideByRetention() && (isDue || (former_ && isNearlyFull()))) applyRetention();
+  }
+  return mayHideByRetention() || unreported_ || expiry_ || !trims_.empty();
+}
+
+// --- proposals
+
+std::optional<HiddenRecords::Proposal> HiddenRecords::proposal() const {
+  if (!leads()) return std::nullopt;
+  Proposal next{.id = replica_.id_,
+                .leaderEpoch = replica_.leaderEpoch_,
+                .partitionEpoch = replica_.partitionEpoch(),
+                .epochEnd = epochEnd(),
+                .from = replica_.logStart()};
+  const bool isQueue = record_ != nullptr && record_->isQueue;
+  if (unreported_ && (!isQueue || shard_.now() >= reportQueueAt_)) {
+    next.from = unreported_->offsets.first;
+    next.to = unreported_->offsets.end;
+    next.cause = unreported_->cause;
+    next.isRemoved = true;
+  } else if (!trims_.empty() && *trims_.rbegin() > next.from) {
+    next.to = *trims_.rbegin();
+  } else if (expiry_ && expiry_->run.end > next.from) {
+    next.to = expiry_->run.end;
+    next.cause = HidingCause::retention;
+    next.partitionEpoch = expiry_->partitionEpoch;
+  }
+  const Followers& followers = replica_.followers();
+  if (record_ != nullptr && std::min(removedBelow_, record_->start) > record_->removedBelow &&
+      followers.mayCommit(replica_.inSyncNeeded()) && followers.beginAt(removedBelow_))
+    next.removedBelow = removedBelow_;
+  const bool corrects = record_ != nullptr && record_->epoch < next.leaderEpoch && next.epochEnd < record_->start;
+  return next.to > Offset(0) || next.removedBelow > Offset(0) || corrects ? std::optional(next) : std::nullopt;
+}
+
+void HiddenRecords::answered(const Proposal& proposal, Error error) {
+  if (!leads()) return;
+  const bool isRefused = error == Error::policyViolation || error == Error::kafkaStorageError;
+  if (proposal.isRemoved) {
+    if (error != Error::none && !isRefused) return;
+    if (unreported_ && unreported_->offsets.end == proposal.to) unreported_.reset();
+    reportQueueAt_ = shard_.now() + std::min(kQueueReportedEvery, replica_.watcher_.keptFor(replica_) / 4);
+  } else if (proposal.cause == HidingCause::retention) {
+    if (!expiry_ || expiry_->run.end != proposal.to || error == Error::requestTimedOut) return;
+    const storage::DeletionRun run = std::exchange(expiry_, {})->run;
+    isRetentionDue_ = error != Error::none;
+    if (isRefused) removeExpired(run);
+  } else if (isRefused && proposal.to > Offset(0)) {
+    ++refusals_;
+  }
+  answers_.notify();
+}
+
+}  // namespace mq::replica
