@@ -74,6 +74,9 @@ struct ContextOptions {
   // link::Sync::admit(). Called on the given shard. May be null.
   std::function<kj::Promise<Result<void>>(Shard&, const std::string& group, GroupUse)> admitGroup = nullptr;
   storage::Disks* disks = nullptr;
+  // broker::inspectKeptLogs(). Called on the given shard.
+  std::function<kj::Promise<std::vector<controller::KeptReport>>(Shard&, const TopicId&, bool spares)> inspectKept =
+      nullptr;
   // Keeps the event of a change that the metadata does not show (changes.h). Called on the given shard. May be null.
   std::function<void(Shard&, controller::Event)> record = nullptr;
 };
@@ -104,6 +107,7 @@ class Context {
   const auto& keyStoreTrial() const { return options_.tryKeyStores; }
   const auto& highWatermarks() const { return options_.highWatermarks; }
   const auto& checkNoGroups() const { return options_.checkNoGroups; }
+  auto inspectKept(const TopicId& topic, bool spares) { return options_.inspectKept(shard_, topic, spares); }
   security::AuditTrail& audit() { return audit_; }
   void record(controller::Event event) {
     if (options_.record) options_.record(shard_, std::move(event));

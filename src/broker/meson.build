@@ -1,6 +1,6 @@
 broker_uses = [base_dep, config_dep, metrics_dep, runtime_dep, metadata_dep, storage_dep, controller_dep, replica_dep, tier_dep, peer_dep, admin_dep, link_dep, json_dep, kafka_dep, replica_pch_dep]
 broker_lib = static_library('broker', custom_target(kwargs: joined, input: files(
-    'advertised_host.cc', 'conditions.cc', 'gauges.cc', 'incarnation_file.cc', 'link_status.cc', 'neighbours.cc', 'node.cc', 'options.cc', 'registration.cc', 'replica_logs.cc', 'rollback_guard.cc',
+    'advertised_host.cc', 'conditions.cc', 'gauges.cc', 'incarnation_file.cc', 'kept_logs.cc', 'link_status.cc', 'neighbours.cc', 'node.cc', 'options.cc', 'registration.cc', 'replica_logs.cc', 'rollback_guard.cc',
     'watchdog.cc', 'cluster_contact.cc', 'hand_over.cc', 'module_apply.cc', 'module_link_sync.cc',
     'modules.cc', 'module_coordinator.cc', 'module_kafka.cc', 'module_link.cc', 'module_metadata.cc', 'module_replication.cc', 'module_share.cc',
     'module_storage.cc', 'module_tier.cc', 'tier_copies.cc', 'module_tls.cc', 'module_logins.cc', 'disk_reports.cc', 'disk_space.cc', 'first_admin.cc', 'plugin_status.cc')),

@@ -6,6 +6,7 @@
 #include "broker/cluster_contact.h"
 #include "broker/hand_over.h"
 #include "broker/incarnation_file.h"
+#include "broker/kept_logs.h"
 #include "broker/module.h"
 #include "broker/options.h"
 #include "broker/registration.h"
@@ -55,6 +56,11 @@ class KafkaModule final : public Module {
       options.tiering = node_.tiering;
       options.copiers = node_.copiers;
       options.disks = node_.disks.get();
+      options.inspectKept = [this](Shard& from, const TopicId& topic, bool spares) {
+        return from.call(0, [this, topic, spares]() -> kj::Promise<std::vector<controller::KeptReport>> {
+          return inspectKeptLogs(node_, {topic, spares});
+        });
+      };
       options.tlsPorts = node_.tls;
       options.tryKeyStores = [this](Shard& from, const auto& principal, const auto& resource, const auto& next) {
         return from.call(0, [this, principal, resource, next]() -> kj::Promise<Result<void>> {

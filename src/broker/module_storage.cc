@@ -1,5 +1,6 @@
 // The module "storage": the partition logs of each shard.
 #include "broker/disk_space.h"
+#include "broker/kept_logs.h"
 #include "broker/module.h"
 #include "broker/options.h"
 #include "broker/rollback_guard.h"
@@ -51,6 +52,10 @@ class StorageModule final : public Module {
   using Module::Module;
 
   Co<void> build() override {
+    node_.peerHandlers.on(peer::kInspectKept,
+                          [this](peer::KeptInspection inspection) -> kj::Promise<Result<controller::KeptReport>> {
+                            return inspectOwnKeptLogs(node_, inspection);
+                          });
     co_await node_.buildOnShards(node_.logs, [this, &disks = *node_.disks](Shard& shard, ShardBase& base) {
       if (shard.index() == 0) {
         base.conditions.add([this](ConditionReport& report) {
@@ -92,6 +97,7 @@ class StorageModule final : public Module {
       return replica::removalOf(image, node_.id, id, guard_->isContinued(), isListed);
     });
     co_await guard_->follow();
+    tasks_.add(sweepKeptLogs(node_));
     if (node_.disks->isSeveral()) tasks_.add(relieveFullDisks(node_));
   }
 

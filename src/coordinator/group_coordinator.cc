@@ -18,7 +18,7 @@ GroupCoordinator::GroupCoordinator(Shard& shard, replica::Partitions& partitions
   subscription_ = feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
     const int64_t before = std::exchange(imageOffset_, image->offset());
     led_.forEachActive<Groups>([&](Groups& groups) { groups.followTopics(before, *image, delta); });
-    if (!delta.deleted.empty()) sweepSoon();
+    if (!delta.deleted.empty() || !delta.keptTopics.empty()) sweepSoon();
   });
 }
 

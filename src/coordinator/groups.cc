@@ -320,6 +320,8 @@ void Groups::fetch(const FetchGroup& asked, bool stable, const Now& now, Answer<
     fetched.errorCode = group->consumer->admitFetch(asked.memberId, asked.memberEpoch);
     if (fetched.errorCode != Error::none) return effects.answer(std::move(answer), std::move(fetched));
   }
+  if (awaitsRestoredOffsets(asked.groupId, now.image))
+    return effects.answer(std::move(answer), Error::coordinatorLoadInProgress);
   // An offset of another topic that had the name before is none.
   auto isCurrent = [&](std::string_view name, const CommittedOffsets::Topic& topic) {
     auto known = now.image.topic(name);
@@ -440,6 +442,7 @@ void Groups::deleteGroup(const std::string& id, Answer<Left> answer, Effects& ef
   for (const auto& [of, name, partition] : pending_.placesOf(id))
     if (group->offsets.find(name, partition) == nullptr)
       effects.records.push_back(offsetTombstone({id, name, partition}));
+  deleteKept(id, effects);
   if (group->consumer) {
     group->consumer->forget(effects.records);
   } else if (group->classic->isRecorded()) {
@@ -473,6 +476,7 @@ void Groups::apply(Bytes key, std::optional<Bytes> value, Revision revision) {
 }
 
 void Groups::applyOffset(const OffsetKey& key, std::optional<Bytes> value, Revision revision) {
+  if (applyKeptOffset(key, value)) return;
   if (!value) {
     auto found = groups_.find(key.group);
     if (found == groups_.end()) return;
@@ -560,14 +564,22 @@ void Groups::loaded(const Now& now) {
     for (const auto& [name, topic] : group.offsets.topics()) {
       if (!topic.id.isZero() && now.image.wasDeleted(topic.id)) nextSweep_ = now.instant;
       if (isPartitionLost(now.image, {topic.id, topic.entries.back().partition})) nextSweep_ = now.instant;
+      if (mustMove(now.image, name, topic.id)) sweepSoon(now);
     }
   }
+  if (!kept_.empty()) sweepSoon(now);
+}
+
+void Groups::sweepSoon(const Now& now) {
+  nextSweep_ = now.instant;
+  sweepsAgain_ = sweepAfter_.has_value();
+  hasOffsetsToMove_ = true;
 }
 
 // --- time
 
 std::optional<Instant> Groups::deadline() const {
-  if (wakes_.empty()) return groups_.empty() ? std::nullopt : nextSweep_;
+  if (wakes_.empty()) return groups_.empty() && kept_.empty() ? std::nullopt : nextSweep_;
   return nextSweep_ ? std::min(*nextSweep_, wakes_.begin()->first) : wakes_.begin()->first;
 }
 
@@ -601,13 +613,18 @@ void Groups::expire(const Now& now, Effects& effects) {
     return;
   }
   auto next = sweepAfter_ ? groups_.upper_bound(*sweepAfter_) : groups_.begin();
+  auto nextKept = sweepAfter_ ? kept_.upper_bound(*sweepAfter_) : kept_.begin();
   constexpr size_t kSweptRecordsPerStep = 200;
-  for (; next != groups_.end() && effects.records.size() < kSweptRecordsPerStep; ++next) {
-    sweepAfter_ = next->first;
-    sweep(next->first, next->second, now, effects);
+  while (next != groups_.end() || nextKept != kept_.end()) {
+    if (effects.records.size() >= kSweptRecordsPerStep) return;
+    const bool isGroup = next != groups_.end() && (nextKept == kept_.end() || next->first <= nextKept->first);
+    sweepAfter_ = isGroup ? next->first : nextKept->first;
+    if (isGroup) sweep(*sweepAfter_, (next++)->second, now, effects);
+    if (nextKept != kept_.end() && nextKept->first == *sweepAfter_) sweepKept((nextKept++)->first, now, effects);
   }
-  if (next != groups_.end()) return;
   sweepAfter_.reset();
+  if (std::exchange(sweepsAgain_, false)) return;
+  hasOffsetsToMove_ = false;
   if (now.instant >= nextCheck_) nextCheck_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
   nextSweep_ = nextCheck_;
 }
@@ -631,12 +648,13 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
   };
   const bool isSimple = !group.consumer && classic.protocolType().empty();
   const WallMs emptySince = group.consumer ? group.consumer->emptySince() : classic.stateSince();
-  size_t kept = 0;
-  const size_t ofOthers = effects.records.size();
+  size_t kept = 0, deleted = 0;
   controller::Changes expired;
   for (const auto& [name, topic] : group.offsets.topics()) {
     std::vector<controller::Change::Value> forgotten;
-    bool isGone = !topic.id.isZero() && now.image.wasDeleted(topic.id);
+    const bool moves = mustMove(now.image, name, topic.id);
+    if (moves) keepOffsets(id, topic, effects);
+    const bool isGone = moves || (!topic.id.isZero() && now.image.wasDeleted(topic.id));
     std::optional<bool> isUnused;
     for (const auto& entry : topic.entries) {
       const WallMs from = isSimple || !group.isEmpty() ? entry.committed : std::max(entry.committed, emptySince);
@@ -647,6 +665,8 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
       if ((isGone || isLost || (isOld && *isUnused)) && !pending_.has({id, name, entry.partition})) {
         effects.records.push_back(offsetTombstone({id, name, entry.partition}));
         ++counters_.expired;
+        ++deleted;
+        sweepsAgain_ |= moves && now.image.topic(topic.id) != nullptr;  // brings them to the topic's new name
         if (!isGone && !isLost && group.isEmpty())
           forgotten.push_back({fmt::format("{}:{}", name, entry.partition), fmt::to_string(entry.offset.value()), {}});
       } else {
@@ -660,13 +680,13 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
   }
   if (!expired.empty() && settings_.onExpiry)
     effects.deeds.emplace_back(std::bind_front(settings_.onExpiry, kOffsetsExpired, std::move(expired)));
-  const bool losesOffsets = effects.records.size() > ofOthers;
+  const size_t ofOffsets = effects.records.size();
   bool isOver =
       now.instant >= nextCheck_ && group.isEmpty() && classic.pendingCount() == 0 && kept == 0 && !pending_.has(id);
   if (isOver && group.consumer) group.consumer->forget(effects.records);
   if (isOver && !group.consumer && classic.isRecorded()) effects.records.push_back(groupTombstone(id));
-  if (!losesOffsets) return;
-  const size_t deleted = effects.records.size() - ofOthers;
+  if (deleted == 0) return;
+  deleted += effects.records.size() - ofOffsets;
   effects.notes.push_back(
       {"offsets-expired", fmt::format("{}: deleted {} of {}, which expired or belong to deleted topics", id, deleted,
                                       counted(deleted + kept, "record"))});

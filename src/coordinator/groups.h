@@ -120,8 +120,8 @@ class Groups final : public StateMachine {
   void followTopics(int64_t before, const metadata::Image& image, const metadata::Delta& delta) {
     matcher_.follow(before, image, delta);
   }
-  // Topics were deleted, or the retention is shorter: their offsets go soon.
-  void sweepSoon(const Now& now) { nextSweep_ = now.instant; }
+  // Topics were deleted, restored or erased, or the retention is shorter: their offsets move or go soon.
+  void sweepSoon(const Now& now);
 
   std::vector<GroupSize> sizes(const metadata::Image& image) const;
   Result<GroupStatus> status(const std::string& id, const Now& now);
@@ -204,6 +204,21 @@ class Groups final : public StateMachine {
   void setOffset(const PendingOffsets::Place& place, const TopicId& topic, const CommittedOffset& offset,
                  Revision revision, uint64_t order);
   void sweep(const std::string& id, Group& group, const Now& now, Effects& effects);
+  // The offsets of deleted topics that are kept, in groups_kept.cc.
+  struct KeptOffsets {
+    CommittedOffsets offsets;
+    ClientMemory::Holding memory;
+  };
+  // The topic that had this name is kept, or is back under another one.
+  static bool mustMove(const metadata::Image& image, std::string_view name, const TopicId& topic);
+  bool applyKeptOffset(const struct OffsetKey& key, std::optional<Bytes> value);  // false: it is an ordinary offset
+  void keepOffsets(const std::string& id, const CommittedOffsets::Topic& topic, Effects& effects) const;
+  void sweepKept(const std::string& id, const Now& now, Effects& effects);
+  void deleteKept(const std::string& id, Effects& effects) const;
+  // While one of these holds, the client must wait for the sweep.
+  bool awaitsRestoredOffsets(const std::string& id, const metadata::Image& image) const;
+  bool wouldReplaceKept(const CommittedOffsets& stored, const std::string& name, const TopicId& topic,
+                        const metadata::Image& image) const;
 
   const GroupSettings& settings_;
   Counters& counters_;
@@ -211,6 +226,7 @@ class Groups final : public StateMachine {
   PendingOffsets pending_;
   TopicMatcher matcher_;  // outlives the groups
   std::map<std::string, Group> groups_;
+  std::map<std::string, KeptOffsets> kept_;  // by group, which need not exist
   std::set<std::pair<Instant, std::string>> wakes_;
   bool isLoaded_ = false;
   WallMs recordTime_ = kNoTimestamp;
@@ -218,6 +234,8 @@ class Groups final : public StateMachine {
   Instant nextCheck_;                      // the next regular sweep, which also deletes empty groups
   std::optional<Instant> nextSweep_;       // of offsets that have expired or whose topic is gone
   std::optional<std::string> sweepAfter_;  // the last group that this sweep has seen
+  bool sweepsAgain_ = false;               // the groups that it has seen may need another one
+  bool hasOffsetsToMove_ = false;          // perhaps, until the sweep ends
 };
 
 }  // namespace mq::coordinator

@@ -27,6 +27,7 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
     told.topicId = topic.topicId;
     if (!topic.partitions.empty() && !stored.topics().contains(topic.name))
       added += CommittedOffsets::topicBytes(topic.name);
+    if (wouldReplaceKept(stored, topic.name, topic.topicId, now.image)) refused = Error::coordinatorLoadInProgress;
     for (auto& partition : topic.partitions) {
       auto& outcome = told.partitions.emplace_back();
       outcome.partitionIndex = partition.partitionIndex;

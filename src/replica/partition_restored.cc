@@ -9,7 +9,7 @@ namespace mq::replica {
 
 // Each leader looks, because its predecessor's markers may be lost. They are queued before any client's batch.
 void Partition::abortTransactionsOfDeletion() {
-  constexpr Duration kAbortAgainAfter = 100ms;
+  static constexpr Duration kAbortAgainAfter = 100ms;
   if (restoredEpoch_ == LeaderEpoch(0) || unservedToFollowers(kNoLeaderEpoch) != Error::none) return;
   if (asLink_.topic() && !asLink_.topic()->isWritable()) return;
   const std::vector<storage::EpochStart>& epochs = log_->epochs();

@@ -57,12 +57,12 @@ void LogDirectory::State::findKept() {
 
 bool LogDirectory::State::isNearlyFull() const { return space.available < 2 * floorBytes(space); }
 
-Co<kj::Own<void>> LogDirectory::State::holdKept(TopicIdPartition id) {
+Co<std::shared_ptr<void>> LogDirectory::State::holdKept(TopicIdPartition id) {
   while (!heldKept->ids.insert(id).second) co_await heldKept->released.wait();
-  co_return kj::heap(kj::defer([held = heldKept, id] {
+  co_return std::shared_ptr<void>(nullptr, [held = heldKept, id](void*) {
     held->ids.erase(id);
     held->released.notify();
-  }));
+  });
 }
 
 Co<bool> LogDirectory::State::keep(std::string directory, TopicIdPartition id, std::optional<KeptFolder> ofOpenLog) {
@@ -76,13 +76,13 @@ Co<bool> LogDirectory::State::keep(std::string directory, TopicIdPartition id, s
                                                           .cleanedTo = stored(Catalog::cleaned)});
   FileSystem& files = shard.files();
   const std::string from = path(directory), to = path(keptName(folder)), parent = path(kKeptDirectory);
-  const kj::Own<void> hold = co_await holdKept(id);
+  const std::shared_ptr<void> hold = co_await holdKept(id);
   const auto [hasFiles, isLink, bytes] = co_await runRetrying(Pool::read, [&files, from] {
     const bool exists = files.exists(from);
     return std::tuple(exists, exists && files.isLink(from), exists ? bytesInDirectory(files, from) : 0);
   });
   if (!hasFiles && folder.acknowledged != Offset(0)) co_return false;
-  if (kept.contains(id)) co_await removeKept(id, Removal::topicDeleted);  // it is from an earlier deletion
+  if (kept.contains(id)) co_await removeKept(id);  // it is from an earlier deletion
   bool isKept = !isLink && !(hasFiles && isNearlyFull());
   try {
     if (isKept) {
@@ -115,13 +115,13 @@ kj::Promise<void> LogDirectory::State::syncKept() {
 // The offsets are stored before the rename. A start that finds the folder still in kept/ drops them again.
 Co<bool> LogDirectory::State::takeBack(TopicPartition name, TopicId topic) {
   const TopicIdPartition id{topic, name.partition};
-  const kj::Own<void> hold = co_await holdKept(id);
+  const std::shared_ptr<void> hold = co_await holdKept(id);
   if (!kept.contains(id)) co_return false;
   FileSystem& files = shard.files();
   const KeptFolder folder = kept.at(id).folder;
   const std::string to = path(directoryName(name));
   if (!kept.at(id).hasFiles || co_await runRetrying(Pool::read, [&files, to] { return files.exists(to); })) {
-    co_await removeKept(id, Removal::topicDeleted);
+    co_await removeKept(id);
     co_await syncKept();  // a later deletion must not find it
     co_return false;
   }
@@ -140,7 +140,7 @@ Co<bool> LogDirectory::State::takeBack(TopicPartition name, TopicId topic) {
 }
 
 Co<std::optional<KeptCopy>> LogDirectory::State::inspectKept(TopicIdPartition id, bool spares) {
-  const kj::Own<void> hold = co_await holdKept(id);
+  const std::shared_ptr<void> hold = co_await holdKept(id);
   if (!kept.contains(id)) co_return std::nullopt;
   Kept& entry = kept.at(id);
   if (spares) entry.sparedUntil = shard.now() + kSparedFor;
@@ -167,30 +167,38 @@ Co<std::optional<KeptCopy>> LogDirectory::State::inspectKept(TopicIdPartition id
 
 // The folder first gets the name of a deleted partition, so that a crash leaves no half of it in kept/. A full disk may
 // have no room for that name.
-Co<void> LogDirectory::State::removeKept(TopicIdPartition id, Removal how) {
+Co<void> LogDirectory::State::removeKept(TopicIdPartition id) {
   Kept& entry = kept.at(id);
   entry.isLeaving = true;
-  std::string doomed = keptName(entry.folder);
-  if (!entry.hasFiles) {
-    co_await runRetrying(Pool::sync, [&files = shard.files(), file = path(doomed)] { removeUnlessGone(files, file); });
-  } else {
+  FileSystem& files = shard.files();
+  const std::string name = keptName(entry.folder), doomed = deletedName(id.topic, std::to_string(id.partition));
+  if (entry.hasFiles) {
+    bool isRenamed = true;
     try {
-      doomed = co_await retire(doomed, id, how);
+      co_await renameDurably(name, doomed);
     } catch (const kj::Exception& reason) {
-      if (!isNoSpace(reason) || how == Removal::unproven) throw;
+      if (!isNoSpace(reason)) throw;
+      isRenamed = false;
     }
-    if (!doomed.empty()) co_await unlinkDirectory(doomed);
+    if (!isRenamed) {
+      co_await runRetrying(Pool::background, [&files, from = path(name)] {
+        if (files.exists(from)) removeOwnDirectory(files, from, isPartitionFile);
+      });
+    }
+    co_await unlinkDirectory(doomed);
+  } else {
+    co_await runRetrying(Pool::sync, [&files, file = path(name)] { removeUnlessGone(files, file); });
   }
   kept.erase(id);
 }
 
 Co<void> LogDirectory::State::discardKept(TopicIdPartition id, Removal how) {
-  const kj::Own<void> hold = co_await holdKept(id);
+  const std::shared_ptr<void> hold = co_await holdKept(id);
   if (!kept.contains(id) || offline) co_return;
   if (how == Removal::evicted && shard.now() < kept.at(id).sparedUntil) co_return;
   if (how == Removal::evicted) evicted.push_back(id);
   try {
-    co_await removeKept(id, how);
+    co_await removeKept(id);
   } catch (const kj::Exception& reason) {
     kept.at(id).isLeaving = false;
     if (!isNoSpace(reason)) fail("deleting " + path(keptName(kept.at(id).folder)), reason);

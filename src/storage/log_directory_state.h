@@ -96,15 +96,15 @@ struct LogDirectory::State {
   Co<void> close();
 
   // --- log_directory_kept.cc
-  void findKept();                                  // blocks
-  bool isNearlyFull() const;                        // below twice the floor, nothing is kept
-  Co<kj::Own<void>> holdKept(TopicIdPartition id);  // one operation at a time uses a folder
+  void findKept();                                          // blocks
+  bool isNearlyFull() const;                                // below twice the floor, nothing is kept
+  Co<std::shared_ptr<void>> holdKept(TopicIdPartition id);  // one operation at a time uses a folder
   // False: the directory is still in its place, or there is none.
   Co<bool> keep(std::string directory, TopicIdPartition id, std::optional<KeptFolder> ofOpenLog);
   Co<bool> takeBack(TopicPartition name, TopicId topic);  // true: the kept files are listed under this name
   Co<std::optional<KeptCopy>> inspectKept(TopicIdPartition id, bool spares);
   Co<void> discardKept(TopicIdPartition id, Removal how);
-  Co<void> removeKept(TopicIdPartition id, Removal how);  // the caller holds it
+  Co<void> removeKept(TopicIdPartition id);  // the caller holds it
   Co<bool> evictAllKept();
   kj::Promise<void> syncKept();
 

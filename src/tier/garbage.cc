@@ -54,6 +54,7 @@ struct Inventory {
 
     const TopicIdPartition id{key->folder.topic, key->folder.partition};
     if (image->topic(id.topic)) return {key->attempt.sequence <= image->tierHead(id)->sequence ? "unreferenced" : ""};
+    if (image->keptTopic(id.topic)) return {};
     // The broker that purges a deleted topic needs its manifests, which name the adopted folders.
     const bool isPurging = image->tierPurges().find(id.topic) != nullptr;
     if (isPurging && (key->kind == KeyKind::manifest || !markedDeleted.contains(id.topic))) return {};

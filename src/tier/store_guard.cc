@@ -88,6 +88,12 @@ TakeOver planTakeOver(const metadata::Image& image, const std::vector<plugin::Ob
   return plan;
 }
 
+bool keepsTieredTopics(const metadata::Image& image) {
+  for (const auto& [id, kept] : image.keptTopics())
+    if (!kept->tierHeads.empty()) return true;
+  return false;
+}
+
 }  // namespace
 
 Co<Result<void>> checkIdentity(StoreClient& store, metadata::ImageRef image) {
@@ -196,7 +202,8 @@ Co<Result<StoreAccess>> StoreGuard::check() {
     if (written) written = co_await checkIdentity(store_, context_.image);
     if (written.errorCode() == Error::resourceNotFound)
       co_return StoreAccess{Permit::refused, Permit::refused, written.failure().message};
-    if (marks->empty() && context_.image->tierHeads().empty()) isEstablished_ = true;  // the store is new
+    if (marks->empty() && context_.image->tierHeads().empty() && !keepsTieredTopics(*context_.image))
+      isEstablished_ = true;  // the store is new
   } else if (!claimedAt_ || (isEstablished_ && began - *claimedAt_ >= durationOfMs(context_.settings.remoteSweepMs))) {
     // A regular new claim exposes a snapshot that was taken while this process ran.
     const Result<void> claimed = co_await claim(recorded().store, recorded().generation + 1);
@@ -243,7 +250,8 @@ Co<Result<bool>> StoreGuard::mayGiveIdentity() {
     if (byte) co_return !hasReplaced_ || recorded().store == offered_;
     if (++witnesses == kWitnessesMax || replaces) break;
   }
-  if (replaces && !image->tierPurges().empty()) co_return false;  // their objects are in the recorded store
+  // The objects of deleted topics are in the recorded store.
+  if (replaces && (!image->tierPurges().empty() || keepsTieredTopics(*image))) co_return false;
   const auto& brokers = image->brokers();
   const auto first = std::ranges::find_if(brokers, [](const auto& entry) { return entry.second->mayHold(); });
   co_return witnesses == 0 && (!replaces || (first != brokers.end() && first->first == self_));

@@ -72,6 +72,7 @@ void copyTopics(const metadata::Image& image, MetadataCopy& copy) {
   }
   copy.deletedTopics = image.deletedTopics();
   for (const auto& [id, name] : image.tierPurges()) copy.deletedTopics.push_back(id);
+  for (const auto& [id, kept] : image.keptTopics()) copy.deletedTopics.push_back(id);
 }
 
 void copyAccessRules(const metadata::SecurityState& state, MetadataCopy& copy) {

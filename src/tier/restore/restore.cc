@@ -152,7 +152,7 @@ class TopicRestore {
 
   Co<Result<void>> readDefinition() {
     const TopicId& id = request_.sourceTopic;
-    if (request_.sourceCluster == image_->clusterId() && (image_->topic(id) || image_->wasDeleted(id))) {
+    if (request_.sourceCluster == image_->clusterId() && image_->knowsId(id)) {
       co_return failure(Error::invalidRequest, "topic id {} belongs to this cluster, which may delete its objects", id);
     }
     const Result<SourceMetadata> source = co_await admitSource(context_, request_.sourceCluster);

@@ -90,6 +90,19 @@ Co<Result<std::map<std::string, ObjectUse>>> objectUses(RestoreContext& context,
       }
     }
   }
+  for (const auto& entry : image->keptTopics()) {
+    const metadata::KeptTopic& kept = *entry.second;
+    if (kept.topic->partitions[0]->leaderEpoch < LeaderEpoch(kRestoreEpochMargin) ||
+        siblings.contains(sourceHalfOf(entry.first)))
+      continue;
+    const std::string name = fmt::format("{0} (deleted, but kept until: mq topic erase-deleted {0})", kept.topic->name);
+    for (const auto& head : kept.tierHeads) {
+      if (head.second->manifest.empty()) continue;
+      const Result<ManifestRef> manifest = co_await loadManifest(context.store, head.second->manifest);
+      if (manifest.errorCode() == Error::kafkaStorageError) co_return manifest.failure();
+      if (manifest) uses[name].add(**manifest);
+    }
+  }
   co_return uses;
 }
 

@@ -106,7 +106,7 @@ Co<Result<wire::TierResponse>> RestoreSource::survey(metadata::ImageRef image, U
     if (!source) co_return source.failure();
     const bool isOwn = cluster.first == image->clusterId();
     for (const TopicId& id : nameless) {
-      if (isOwn && (image->topic(id) || image->wasDeleted(id))) continue;
+      if (isOwn && image->knowsId(id)) continue;
       const std::string key = topicPrefix(cluster.first, id);
       response.objects.push_back(
           {.key = key,
@@ -116,7 +116,7 @@ Co<Result<wire::TierResponse>> RestoreSource::survey(metadata::ImageRef image, U
     std::erase_if(source->topics, [&](const auto& topic) {
       // An interrupted restore leaves manifests of a topic that was never created. They are no second source.
       const bool isLeftOver = clusters.size() > 1 && !cluster.second.withRecords.contains(topic.topicId);
-      return isOwn && (isLeftOver || image->topic(topic.topicId) || image->wasDeleted(topic.topicId));
+      return isOwn && (isLeftOver || image->knowsId(topic.topicId));
     });
     if (!isOwn || !source->topics.empty()) response.sources.push_back(std::move(*source));
   }

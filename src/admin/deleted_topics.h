@@ -1,0 +1,27 @@
+// Restoring and erasing the deleted topics that the cluster keeps. Both need Alter on the cluster.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "admin/context.h"
+#include "controller/kept_topics.h"
+
+namespace mq::admin {
+
+struct TopicRestore {
+  TopicId id;
+  std::string name = {};  // empty: the one that it had
+  bool keepsAll = false;
+  bool acceptsLoss = false;
+  bool isDryRun = false;
+};
+
+// Has the brokers inspect their logs, and resolves once the topic exists again. A dry run does not fail for missing
+// records; its plan names them. Errors are those of controller::planTopicRestore() and checkComplete().
+Co<Result<controller::RestorePlan>> restoreDeletedTopic(Context& context, const Principal& principal,
+                                                        TopicRestore restore);
+
+// Resolves once the erasure is committed. Each broker deletes its files when it learns of that.
+Co<Result<void>> eraseDeletedTopics(Context& context, const Principal& principal, std::vector<TopicId> topics);
+
+}  // namespace mq::admin
