@@ -89,14 +89,27 @@ void recordGroupDeletion(Context& context, const Principal& principal, const std
 }
 
 void recordRecordDeletion(Context& context, const Principal& principal, const std::string& topic,
-                          std::vector<Change::Value> starts) {
+                          std::vector<Change::Value> starts, std::optional<WallMs> keptSince) {
   if (starts.empty()) return;
   recordChange(
       context, principal, "records-deleted",
       {.subject = "topic:" + topic,
        .summary = controller::summaryOfValues(fmt::format("records of topic {} were deleted; start", topic), starts),
        .values = std::move(starts),
-       .note = "Deleted records cannot be brought back.",
+       .undo = keptSince ? controller::recordsRestoreCommand(topic, *keptSince, " --if-deleted") : "",
+       .note = std::string(keptSince ? controller::kWhileKeptNote
+                                     : "These records were not kept, and cannot be brought back."),
+       .topic = topic});
+}
+
+void recordRecordsRestore(Context& context, const Principal& principal, const std::string& topic,
+                          std::vector<Change::Value> starts) {
+  recordChange(
+      context, principal, "records-restored",
+      {.subject = "topic:" + topic,
+       .summary = controller::summaryOfValues(fmt::format("records of topic {} were restored; start", topic), starts),
+       .values = std::move(starts),
+       .note = "'mq topic trim' deletes them again.",
        .topic = topic});
 }
 

@@ -28,8 +28,10 @@ void recordGroupDeletion(Context& context, const Principal& principal, const std
 // Takes back the event that has this time. `flags` begin with a blank.
 std::string restoreCommand(std::string_view group, WallMs event, std::string_view flags = "");
 
-// The values are the log start offsets of partitions.
+// The values are the log start offsets of partitions. `keptSince` is set if a restore can take the deletion back.
 void recordRecordDeletion(Context& context, const Principal& principal, const std::string& topic,
+                          std::vector<controller::Change::Value> starts, std::optional<WallMs> keptSince);
+void recordRecordsRestore(Context& context, const Principal& principal, const std::string& topic,
                           std::vector<controller::Change::Value> starts);
 void recordLogLevel(Context& context, const Principal& principal, std::string from, std::string to);
 void recordVoterChange(Context& context, const Principal& principal, NodeId node, bool isVoter);

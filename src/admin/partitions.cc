@@ -1,6 +1,7 @@
 #include "admin/partitions.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "admin/changes.h"
 #include "admin/lookup.h"
@@ -43,6 +44,15 @@ kj::Promise<Result<Offset>> deleteAtOwner(Context& context, const Located& locat
 Result<Offset> startIfReadable(replica::Partition& partition) {
   if (!partition.isLeader() || partition.offlineReason()) return Error::notLeaderOrFollower;
   return partition.logStart();
+}
+
+// When the controller recorded the trim that has moved the start to this offset. nullopt: its records are not kept.
+std::optional<WallMs> keptTrimTime(const metadata::Image& image, const TopicIdPartition& id, Offset start) {
+  const metadata::HiddenRef hidden = image.hidden(id);
+  if (!hidden || hidden->start < start || hidden->removeBelow >= start) return std::nullopt;
+  for (const metadata::HidingStep& step : hidden->steps | std::views::reverse)
+    if (step.from < start) return step.last;
+  return std::nullopt;
 }
 
 template <class T>
@@ -128,6 +138,7 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
                         atPartition<Offset>(context, found, deletions[i].partition, startIfReadable)));
   }
   std::vector<controller::Change::Value> moved;
+  std::optional<WallMs> keptSince;
   for (size_t i = 0; i < results.size() && !isDenied; ++i) {
     const Result<Offset> after = co_await startsAfter[i];
     if (after) {
@@ -135,14 +146,18 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
       controller::Change::Value value{.name = fmt::format("{}:{}", topic, deletions[i].partition),
                                       .to = fmt::to_string(after->value())};
       if (start) value.from = fmt::to_string(start->value());
-      if (value.from != value.to) moved.push_back(std::move(value));
+      if (value.from != value.to) {
+        moved.push_back(std::move(value));
+        if (const auto time = keptTrimTime(context.image(), {(*found)->id, deletions[i].partition}, *after))
+          keptSince = std::min(*time, keptSince.value_or(*time));
+      }
     }
     context.audit().changed(principal, "DeleteRecords", security::Resource::topic(topic).toString(),
                             results[i].errorCode(),
                             fmt::format("partition {}, before offset {}", deletions[i].partition,
                                         results[i].value_or(deletions[i].before)));
   }
-  recordRecordDeletion(context, principal, topic, std::move(moved));
+  recordRecordDeletion(context, principal, topic, std::move(moved), keptSince);
   co_return results;
 }
 

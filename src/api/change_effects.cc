@@ -5,6 +5,7 @@
 #include "admin/context.h"
 #include "admin/plans/effects.h"
 #include "admin/settings.h"
+#include "api/routes/deleted.h"
 
 namespace mq::api {
 namespace {
@@ -25,7 +26,10 @@ std::vector<std::string> effectsHere(Call& call, admin::Change change, config::S
                                           isOfTopic ? change.topic : std::to_string(call.context.node().value())};
   if (const auto entries = admin::describeConfigs(call.context, call.principal, resource))
     for (const config::Entry& entry : *entries) change.before.add(entry, own);
-  return admin::textsOf(admin::effectsOf(change));
+  std::vector<admin::Effect> effects = admin::effectsOf(change);
+  const metadata::TopicRef topic = call.context.image().topic(change.topic);
+  admin::addWayBack(visibleRestoreWindow(call, topic.get(), DeletedBy::settings), effects);
+  return admin::textsOf(effects);
 }
 
 config::Source brokerLayer(bool isClusterWide) {

@@ -34,6 +34,9 @@ std::span<const Route* const> routes() {
         partitionRoutes(),
         settingsRoutes(),
         partitionOffsetRoutes(),
+        deletedRoutes(),
+        restoreRoutes(),
+        keptSurveyRoutes(),
 
         // Records.
         produceRoutes(),

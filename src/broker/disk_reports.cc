@@ -93,6 +93,7 @@ void showDisks(const storage::Disks& disks, MetricsByDirectory& directories) {
     else if (!disk.isHome)
       showDirectory(disks.directory(disk.index), shown);
     shown.cordoned.set(disk.isCordoned);
+    shown.kept.value += gaugeValue(disk.keptBytes);
     for (const storage::MoveStatus& move : moves)
       if (move.from == disk.index && !move.failure)
         shown.leaving.value += gaugeValue(move.totalBytes - std::min(move.totalBytes, move.copiedBytes));

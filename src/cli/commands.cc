@@ -23,7 +23,7 @@ const std::vector<Command>& allCommands() {
           reassignCommands(),   topicCommands(), topicRecordCommands(), txnChangeCommands(), txnCommands(),
           debugCommands(),      diskCommands(),  pluginCommands(),      profileCommands(),   trimCommands(),
           quotaCommands(),      userCommands(),  securityCommands(),    tierCommands(),      explainCommands(),
-          quarantineCommands(), readyCommands(), clientCommands(),      diskAdminCommands()})
+          quarantineCommands(), readyCommands(), clientCommands(),      diskAdminCommands(), restoreCommands()})
       all.insert(all.end(), group.begin(), group.end());
     all.push_back({.path = "share", .summary = "Work with the records of share groups"});
     all.insert(all.end(), {shareLocksCommand(), groupRestoreCommand()});

@@ -39,6 +39,7 @@ std::vector<Command> pluginCommands();
 std::vector<Command> profileCommands();
 std::vector<Command> quotaCommands();
 std::vector<Command> reassignCommands();
+std::vector<Command> restoreCommands();
 std::vector<Command> securityCommands();
 std::vector<Command> tierCommands();
 std::vector<Command> topicRecordCommands();

@@ -102,8 +102,16 @@ std::pair<Change, std::string> ownerOfSettings(const ConfigResource& resource) {
   return {Change{.subject = "cluster", .summary = "all brokers", .affects = {"*"}}, "--all-brokers"};
 }
 
-Change settingsBetween(const ConfigResource& resource, const metadata::Configs& before,
-                       const metadata::Configs& after) {
+std::string noteOfDeletingSetting(const Change& change, std::optional<WallMs> keptSince) {
+  if (!keptSince)
+    return "Setting the former value brings no deleted records back. If it keeps fewer records, it deletes more.";
+  if (!change.topic.empty()) return fmt::format("{} What compaction removes is gone.", kWhileKeptNote);
+  return fmt::format("Then run '{}' for each topic of 'mq topic list --deleted'.",
+                     recordsRestoreCommand("TOPIC", *keptSince));
+}
+
+Change settingsBetween(const ConfigResource& resource, const metadata::Configs& before, const metadata::Configs& after,
+                       std::optional<WallMs> keptSince = std::nullopt) {
   std::pair<Change, std::string> owner = ownerOfSettings(resource);
   Change& change = owner.first;
   change.isSetting = true;
@@ -117,9 +125,7 @@ Change settingsBetween(const ConfigResource& resource, const metadata::Configs& 
     words += was != nullptr ? fmt::format(" {}={}", shellWord(name), shellWord(*was)) : " -d " + shellWord(name);
   });
   change.summary = summaryOfValues(change.summary, change.values);
-  if (mayDelete)
-    change.note =
-        "Records that were deleted do not come back. If the former value keeps fewer records, setting it deletes more.";
+  if (mayDelete) change.note = noteOfDeletingSetting(change, keptSince);
   if (std::ranges::count(change.values, "min.insync.replicas", &Change::Value::name) > 0)
     change.note += fmt::format("{}With a lower min.insync.replicas, acknowledged records have fewer copies.",
                                mayDelete ? " " : "");
@@ -128,6 +134,8 @@ Change settingsBetween(const ConfigResource& resource, const metadata::Configs& 
     change.note = "Events do not keep secrets, so the former value must be set by hand.";
   else
     change.undo = fmt::format("mq config set {}{}", owner.second, words);
+  if (keptSince && !change.topic.empty())
+    change.undo += " && " + recordsRestoreCommand(change.topic, *keptSince, " --if-deleted");
   return std::move(change);
 }
 
@@ -297,16 +305,47 @@ std::string summaryOfValues(std::string_view lead, std::span<const Change::Value
   return text;
 }
 
+std::string topicRestoreCommand(std::string_view topic, const TopicId& id) {
+  return fmt::format("mq topic restore {} {}", flagWords("id", id.toString()), lastOperand(topic));
+}
+
+std::string recordsRestoreCommand(std::string_view topic, WallMs since, std::string_view flags) {
+  return fmt::format("mq topic restore --since {:013}{} {}", since.value(), flags, lastOperand(topic));
+}
+
 Changes changesOfNewTopic(const metadata::Image& after, const metadata::Topic& topic) {
   return changesOfExistence(after, topic, /*isNew=*/true);
 }
 
-Changes changesOfDeletedTopic(const metadata::Image& before, const metadata::Topic& topic) {
-  return changesOfExistence(before, topic, /*isNew=*/false);
+Changes changesOfDeletedTopic(const metadata::Image& before, const metadata::Topic& topic, bool isKept) {
+  Changes changes = changesOfExistence(before, topic, /*isNew=*/false);
+  if (!isKept) return changes;
+  changes.front().undo = topicRestoreCommand(topic.name, topic.id);
+  changes.front().note = kWhileKeptNote;
+  return changes;
 }
 
-Changes changesOfSettings(const metadata::Image& before, const metadata::Image& after, const ConfigResource& resource) {
-  Change change = settingsBetween(resource, *before.configs(resource), *after.configs(resource));
+Changes changesOfRestoredTopic(const metadata::Image& after, const metadata::Topic& topic,
+                               std::string_view formerName) {
+  Changes changes = changesOfNewTopic(after, topic);
+  if (changes.empty()) return changes;
+  changes.front().summary =
+      fmt::format("topic {} was restored{} with {}", formerName, formerName == topic.name ? "" : " as " + topic.name,
+                  counted(topic.partitions.size(), "partition"));
+  return changes;
+}
+
+Change changeOfErasure(const metadata::Topic& topic, bool isWholeTopic) {
+  Change change = changeOfTopic(topic.name, "", {});
+  change.summary = isWholeTopic ? fmt::format("the deleted topic {} with id {} was erased", topic.name, topic.id)
+                                : fmt::format("the deleted records of topic {} were erased", topic.name);
+  change.note = "An erasure is final.";
+  return change;
+}
+
+Changes changesOfSettings(const metadata::Image& before, const metadata::Image& after, const ConfigResource& resource,
+                          std::optional<WallMs> keptSince) {
+  Change change = settingsBetween(resource, *before.configs(resource), *after.configs(resource), keptSince);
   if (change.values.empty()) return {};
   return {std::move(change)};
 }

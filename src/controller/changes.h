@@ -4,6 +4,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "metadata/image.h"
@@ -34,10 +35,18 @@ using Changes = std::vector<Change>;
 // "LEAD: a from 1 to 2, b from unset to 3 and 5 more"
 std::string summaryOfValues(std::string_view lead, std::span<const Change::Value> values);
 
+inline constexpr std::string_view kWhileKeptNote = "The restore works while 'mq topic list --deleted' shows the topic.";
+std::string topicRestoreCommand(std::string_view topic, const TopicId& id);
+// `flags` begin with a blank.
+std::string recordsRestoreCommand(std::string_view topic, WallMs since, std::string_view flags = "");
+
 Changes changesOfNewTopic(const metadata::Image& after, const metadata::Topic& topic);
-Changes changesOfDeletedTopic(const metadata::Image& before, const metadata::Topic& topic);
+Changes changesOfDeletedTopic(const metadata::Image& before, const metadata::Topic& topic, bool isKept);
+Changes changesOfRestoredTopic(const metadata::Image& after, const metadata::Topic& topic, std::string_view formerName);
+Change changeOfErasure(const metadata::Topic& topic, bool isWholeTopic);
+// `keptSince`: the entry lowers a retention, and what that deletes is kept.
 Changes changesOfSettings(const metadata::Image& before, const metadata::Image& after,
-                          const metadata::ConfigResource& resource);
+                          const metadata::ConfigResource& resource, std::optional<WallMs> keptSince = std::nullopt);
 Changes changesOfAcls(const metadata::SecurityState& before, const metadata::SecurityState& after);
 Changes changesOfQuotas(const metadata::SecurityState& before, const metadata::SecurityState& after);
 Changes changesOfUsers(const metadata::SecurityState& before, const metadata::SecurityState& after);

@@ -186,6 +186,55 @@ Changes changesOfPartitions(const Event& event, const metadata::Topic& before, c
   return changesOfLeaders(before, after, indexes, isUnclean);
 }
 
+// Set if the entry has lowered the retention of this topic, and what that deletes is kept.
+std::optional<WallMs> retentionLoweredAt(const metadata::Image& before, const metadata::Image& after,
+                                         const TopicId& id) {
+  const metadata::FormerRetention* was = before.formerRetention(id);
+  const metadata::FormerRetention* is = after.formerRetention(id);
+  if (is == nullptr || (was != nullptr && was->loweredAt == is->loweredAt)) return std::nullopt;
+  return is->loweredAt;
+}
+
+void tellOfSettings(Lines& lines, const metadata::Image& before, const metadata::Applied& entry) {
+  const metadata::Image& after = *entry.image;
+  std::optional<WallMs> anyLowered;
+  for (const TopicId& id : entry.delta->formerRetentions)
+    if (!anyLowered) anyLowered = retentionLoweredAt(before, after, id);
+  for (const metadata::ConfigResource& resource : entry.delta->configs) {
+    if (resource.type == metadata::ResourceType::broker)
+      lines.addChanges({"config-changed", "of broker"}, changesOfSettings(before, after, resource, anyLowered),
+                       resource.name.empty() ? "all" : resource.name);
+    if (resource.type != metadata::ResourceType::topic || !before.topic(resource.name)) continue;
+    if (const metadata::TopicRef topic = after.topic(resource.name))
+      lines.addTopic({"config-changed", "of topic"}, resource.name,
+                     changesOfSettings(before, after, resource, retentionLoweredAt(before, after, topic->id)));
+  }
+}
+
+// What has ended early. An expiry is no event.
+void tellOfKept(Lines& lines, const metadata::Image& before, const metadata::Applied& entry, const Author& author) {
+  const metadata::Image& after = *entry.image;
+  for (const TopicId& id : entry.delta->keptTopics) {
+    const auto kept = before.keptTopic(id);
+    if (!kept || after.keptTopic(id) || after.topic(id)) continue;
+    // Nobody has asked for the erasure of the kept topics that a deletion displaces.
+    if (!author.principal.empty() && entry.delta->deleted.empty())
+      lines.addTopic({"kept-erased", "erased"}, kept->topic->name,
+                     {changeOfErasure(*kept->topic, /*isWholeTopic=*/true)});
+  }
+  TopicId erased;
+  for (const TopicIdPartition& id : entry.delta->hidden) {
+    const metadata::HiddenRef was = before.hidden(id), is = after.hidden(id);
+    const metadata::TopicRef topic = after.topic(id.topic);
+    if (!topic || !was || !is || is->removeBelow <= was->removeBelow) continue;
+    if (is->removal == metadata::HiddenRemoval::space)
+      lines.addPartition({"kept-evicted", "a broker needed the disk space of deleted records"},
+                         {topic->name, id.partition});
+    if (is->removal == metadata::HiddenRemoval::erased && std::exchange(erased, id.topic) != id.topic)
+      lines.addTopic({"kept-erased", "erased"}, topic->name, {changeOfErasure(*topic, /*isWholeTopic=*/false)});
+  }
+}
+
 // Readers join the events of all brokers by their position in the entry, and older brokers lack these. So they are
 // last.
 void tellOfAccessAndFeatures(Lines& lines, const metadata::Image& before, const metadata::Applied& entry) {
@@ -219,17 +268,16 @@ std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Appli
       lines.add({"voters-changed", "voters"}, fmt::to_string(voter.id));
   for (NodeId id : delta.brokers) tell(lines, id, before.broker(id), after.broker(id));
   for (const auto& topic : delta.deleted)
-    lines.addTopic({"topic-deleted", "deleted"}, topic->name, changesOfDeletedTopic(before, *topic));
-  for (const auto& topic : delta.created)
-    lines.addTopic({"topic-created", "created"}, topic->name, changesOfNewTopic(after, *topic));
-  for (const metadata::ConfigResource& resource : delta.configs) {
-    using enum metadata::ResourceType;
-    if (resource.type == topic && before.topic(resource.name) && after.topic(resource.name))
-      lines.addTopic({"config-changed", "of topic"}, resource.name, changesOfSettings(before, after, resource));
-    if (resource.type == broker)
-      lines.addChanges({"config-changed", "of broker"}, changesOfSettings(before, after, resource),
-                       resource.name.empty() ? "all" : resource.name);
+    lines.addTopic({"topic-deleted", "deleted"}, topic->name,
+                   changesOfDeletedTopic(before, *topic, after.keptTopic(topic->id) != nullptr));
+  for (const auto& topic : delta.created) {
+    if (const auto kept = before.keptTopic(topic->id))
+      lines.addTopic({"topic-restored", "restored"}, topic->name,
+                     changesOfRestoredTopic(after, *topic, kept->topic->name));
+    else
+      lines.addTopic({"topic-created", "created"}, topic->name, changesOfNewTopic(after, *topic));
   }
+  tellOfSettings(lines, before, entry);
   // A line names only a few partitions, so users' topics come before the internal ones.
   std::vector<const metadata::Delta::ChangedTopic*> topics;
   for (const auto& changed : delta.changed) topics.push_back(&changed);
@@ -246,6 +294,7 @@ std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Appli
     }
   }
   tellOfAccessAndFeatures(lines, before, entry);
+  tellOfKept(lines, before, entry, author);
   std::vector<Event> events = std::move(lines).take(after.offset(), author, now);
   for (Event& event : events)
     for (const auto& [name, indexes] : event.topics)

@@ -1,6 +1,7 @@
 #include "admin/plans/effects.h"
 
 #include <algorithm>
+#include <span>
 
 #include "base/escape.h"
 #include "base/saturating.h"
@@ -50,6 +51,10 @@ std::vector<const config::Setting*> guardedRows(bool isOfBrokers) {
   return rows;
 }
 
+bool isRetentionLimit(const config::Setting& row) {
+  return row.name.ends_with("retention.bytes") || row.name == "retention.ms" || row.name == "log.retention.ms";
+}
+
 std::optional<std::string> knownValue(const config::Overrides& values, std::string_view name) {
   const auto found = values.find(name);
   return found == values.end() ? std::nullopt : std::optional(found->second);
@@ -90,7 +95,8 @@ class EffectFinder {
       } else if (change_.settings.contains(std::string(row->name))) {
         effects_.push_back({row->name == kUncleanElections ? Kind::risksRecords : Kind::deletesRecords,
                             fmt::format("{} may lose records, because the {} value of {} is unknown", subject(),
-                                        after ? "present" : "default", row->name)});
+                                        after ? "present" : "default", row->name),
+                            isRetentionLimit(*row)});
       }
     }
   }
@@ -122,6 +128,7 @@ class EffectFinder {
     constexpr Limit kMs = &config::TopicSettings::retentionMs, kBytes = &config::TopicSettings::retentionBytes;
     const bool begins = after_.cleanup.deletes && !before_.cleanup.deletes;
     const bool deletes = after_.cleanup.deletes || isOfBrokers_;
+    const size_t known = effects_.size();
     if ((deletes && isLowered(kMs)) || (begins && after_.retentionMs >= 0))
       add(isLowered(kMs) ? "retention.ms" : "cleanup.policy",
           "will delete the records that are older than " + limitText(kMs, humanDuration));
@@ -131,6 +138,7 @@ class EffectFinder {
     const bool mayHaveOtherLimit = isOfBrokers_ || !after_.retentionPolicy.empty();
     if (begins && mayHaveOtherLimit && after_.retentionMs < 0 && after_.retentionBytes < 0)
       add("cleanup.policy", "will delete the records that are past its retention");
+    for (Effect& effect : std::span(effects_).subspan(known)) effect.isKept = true;
     if (before_.retentionPolicy != after_.retentionPolicy)
       add("retention.policy", "may delete records that it has kept so far");
   }
@@ -233,6 +241,19 @@ std::vector<Effect> effectsOfDeletion(std::string_view topic) {
   if (topic == "__transaction_state")
     return loses("every transactional id; an open transaction then blocks read_committed consumers until you abort it");
   return {};
+}
+
+void addWayBack(const std::optional<RestoreWindow>& window, std::vector<Effect>& effects) {
+  for (Effect& effect : effects) {
+    if (effect.kind != Effect::Kind::deletesRecords || (effect.isKept && !window)) continue;
+    if (effect.isKept && window->ms > 0)
+      effect.text += fmt::format("; 'mq topic restore' can undo that for up to {}",
+                                 humanDuration(static_cast<uint64_t>(window->ms)));
+    else if (effect.isKept && !window->whyNone.empty())
+      effect.text += "; this cannot be undone, because " + window->whyNone;
+    else
+      effect.text += "; this cannot be undone";
+  }
 }
 
 std::vector<std::string> textsOf(const std::vector<Effect>& effects) {

@@ -35,6 +35,9 @@ Co<void> explainReplication(Call& call, TopicScope scope, Explanation& into);  /
 Co<void> explainStableOffset(Call& call, TopicScope scope, Explanation& into);
 Co<void> explainHotKeys(Call& call, TopicScope scope, Explanation& into);
 Co<void> explainRetention(Call& call, TopicScope scope, Explanation& into);
+// These two name the commands that restore what was deleted, for a principal who may run them.
+Co<void> explainKept(Call& call, TopicScope scope, Explanation& into);
+Failure withRestoreCommand(Call& call, const std::string& topic, Failure missing);
 // Asks the leaders why they deleted the records that these findings miss.
 Co<void> addReasonsOfLosses(Call& call, std::vector<Finding>& findings);
 

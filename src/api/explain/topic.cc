@@ -61,13 +61,13 @@ Co<void> explainReplication(Call& call, TopicScope scope, Explanation& into) {
   const metadata::ImageRef image = call.context.feed().image();
   const metadata::TopicRef topic = image->topic(scope.topic);
   if (topic == nullptr) co_return;
-  EventQuery query{.kinds = monitor::kindsIn("leader-moved|leader-lost|unclean-election|topic-created"),
+  EventQuery query{.kinds = monitor::kindsIn("leader-moved|leader-lost|unclean-election|topic-created|topic-restored"),
                    .topic = scope.topic,
                    .partition = scope.partition,
                    .limit = kTimelineEventsRead,
                    .changesBefore = {image->offset() + 1}};
   Co<FoundEvents> findingElections = findEvents(call, query);
-  query.kinds = monitor::kindsIn("isr-shrunk|topic-created");
+  query.kinds = monitor::kindsIn("isr-shrunk|topic-created|topic-restored");
   Co<FoundEvents> findingShrinks = findEvents(call, query);
   monitor::ReplicationEvidence evidence{image, scope};
   evidence.fromLeaders = co_await askLeaders(call, topic, scope, into);
@@ -152,9 +152,13 @@ Co<void> addReasonsOfLosses(Call& call, std::vector<Finding>& findings) {
     const auto topic = std::ranges::find(loss.involves, Subject::Kind::topic, &Subject::kind);
     if (!isLoss || !loss.isConcern() || topic == loss.involves.end()) continue;
     const TopicScope scope{.topic = topic->name};
-    if (!byTopic.contains(scope.topic) && byTopic.size() < kTopicsMax)
+    if (!byTopic.contains(scope.topic) && byTopic.size() < kTopicsMax) {
       co_await explainRetention(call, scope, byTopic[scope.topic]);
+      co_await explainKept(call, scope, byTopic[scope.topic]);
+    }
     for (const Finding& deletion : byTopic[scope.topic].findings) {
+      if (deletion.cause == "records-restorable")
+        loss.evidence.push_back("Deleted records can be restored: " + deletion.next);
       if (deletion.cause != "records-deleted") continue;
       loss.evidence.push_back(deletion.summary);
       loss.basis.insert(loss.basis.end(), deletion.basis.begin(), deletion.basis.end());

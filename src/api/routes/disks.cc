@@ -8,6 +8,7 @@
 #include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/kept_survey.h"
 #include "api/metadata_change.h"
 #include "api/previewed.h"
 #include "api/routes/tables.h"
@@ -44,7 +45,8 @@ void reportDiskChange(Call& call, std::string_view action, Error outcome, const 
 
 // --- reading
 
-Json diskStatusRow(NodeId broker, const admin::DiskLayout& layout, const storage::DiskStatus& disk) {
+Json diskStatusRow(NodeId broker, const admin::DiskLayout& layout, const storage::DiskStatus& disk,
+                   uint64_t keptBytes) {
   uint64_t replicas = 0, bytes = 0, leaving = 0;
   for (const storage::ReplicaOnDisk& replica : layout.replicas) {
     if (replica.disk != disk.index || !replica.isPlaced) continue;
@@ -64,6 +66,7 @@ Json diskStatusRow(NodeId broker, const admin::DiskLayout& layout, const storage
           {"replicas", replicas},
           {"leaving", leaving},
           {"size", ifOnline(bytes)},
+          {"kept", ifOnline(keptBytes)},
           {"free", ifOnline(disk.usage.availableBytes)},
           {"total", ifOnline(disk.usage.totalBytes)}};
 }
@@ -71,10 +74,11 @@ Json diskStatusRow(NodeId broker, const admin::DiskLayout& layout, const storage
 // Leaves the access check to its caller.
 Reply ownDiskRows(Call& call) {
   admin::DiskLayout layout = co_await admin::readDiskLayout(call.context);
+  std::map<DiskIndex, uint64_t> kept = co_await keptBytesByDisk(call.context);
   std::ranges::stable_sort(layout.disks, {}, &storage::DiskStatus::path);
   Json items = Json::array();
   for (const storage::DiskStatus& disk : layout.disks)
-    items.push_back(diskStatusRow(call.context.node(), layout, disk));
+    items.push_back(diskStatusRow(call.context.node(), layout, disk, kept[disk.index]));
   co_return Json{{"items", std::move(items)}};
 }
 
@@ -324,6 +328,8 @@ constexpr Field kDiskStatusRow[] = {
     field("replicas", integer(0), "The replicas on it. A replica gets its disk with its first record."),
     field("leaving", integer(0), "Those of them that are moving to another disk."),
     field("size", integer(0).orNull(), "The bytes of its logs. The sizes are null unless the disk is online."),
+    optional("kept", integer(0).orNull(),
+             "The bytes of deleted topics and records that can be restored. They give way before a write is refused."),
     field("free", integer(0).orNull(), "The usable bytes of its file system."),
     field("total", integer(0).orNull(), "The size of its file system."),
 };

@@ -229,7 +229,7 @@ Co<Failure> withDeletion(Call& call, Failure missing, std::string subject, std::
   if (deletion == events.end()) co_return missing;
   missing.message += (missing.message.ends_with('.') ? " " : ". ") +
                      monitor::datedChangeOf(*deletion, call.context.shard().wallNow()) + ".";
-  if (!monitor::undoOf(*deletion).empty())
+  if (kind == admin::kGroupDeleted && !monitor::undoOf(*deletion).empty())
     missing.message += " Its event shows the way back; see: mq help cluster events";
   co_return missing;
 }
@@ -276,7 +276,8 @@ Reply answerAboutTopic(Call& call) {
   const Result<TopicScope> scope = explainedScope(call);
   if (scope.errorCode() == Error::unknownTopicOrPartition && !call.context.image().topic(call.text("topic"))) {
     Failure missing = co_await withDeletion(call, scope.failure(), "topic:" + call.text("topic"), "topic-deleted");
-    co_return co_await explainMissingTopic(call, call.text("topic"), std::move(missing));
+    missing = co_await explainMissingTopic(call, call.text("topic"), std::move(missing));
+    co_return withRestoreCommand(call, call.text("topic"), std::move(missing));
   }
   if (!scope) co_return scope.failure();
   RecordQuery query;
@@ -300,6 +301,7 @@ Reply answerAboutTopic(Call& call) {
     inquiry.start("retention", explainRetention, *scope);
     inquiry.startIfLinked(explainLinkedTopic, *scope);
   }
+  if (isAllowedOnCluster(call, admin::Operation::alter)) inquiry.start("what can be restored", explainKept, *scope);
   co_return co_await inquiry.finish(
       {Subject::Kind::topic, scope->topic},
       scope->partition ? fmt::format("partition {}:{}", scope->topic, *scope->partition) : "");

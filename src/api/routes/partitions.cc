@@ -9,6 +9,7 @@
 #include "api/common_fields.h"
 #include "api/partition_offsets.h"
 #include "api/previewed.h"
+#include "api/routes/deleted.h"
 #include "api/routes/partitions.h"
 #include "api/routes/tables.h"
 #include "api/sorted_page.h"
@@ -273,6 +274,7 @@ Reply postTrim(Call& call) {
     answer->at("start").get_to(plan->partitions.at(index).after);
   }
   Json result = {{"records", plan->records}, {"dry_run", call.isDryRun()}};
+  result["restorable_ms"] = plan->isDamaged ? 0 : visibleRestoreWindow(call, topic->get(), DeletedBy::trim).ms;
   for (const auto& [index, starts] : plan->partitions)
     result["partitions"].push_back({{"partition", index}, {"old_start", starts.before}, {"new_start", starts.after}});
   co_return std::move(result);
@@ -331,7 +333,8 @@ constexpr Field kTrimmedRow[] = {kIndexResult,
                                  field("old_start", integer(), "The first offset before; -1 for a damaged log."),
                                  field("new_start", integer(), "The first offset afterwards.")};
 constexpr Field kTrimResult[] = {field("partitions", listOf(object(kTrimmedRow)), "The partitions, by number."),
-                                 field("records", integer(0), "How many offsets were deleted in all."), kDryRunResult};
+                                 field("records", integer(0), "How many offsets were deleted in all."),
+                                 kRestorableResult, kDryRunResult};
 
 constexpr Route kPartitionRoutes[] = {
     {.name = "topics.partitions",

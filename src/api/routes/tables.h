@@ -29,6 +29,9 @@ std::span<const Route> topicRoutes();
 std::span<const Route> partitionRoutes();
 std::span<const Route> settingsRoutes();
 std::span<const Route> partitionOffsetRoutes();
+std::span<const Route> deletedRoutes();
+std::span<const Route> restoreRoutes();
+std::span<const Route> keptSurveyRoutes();
 
 // Records.
 std::span<const Route> produceRoutes();

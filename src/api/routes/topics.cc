@@ -11,6 +11,7 @@
 #include "api/partition_offsets.h"
 #include "api/previewed.h"
 #include "api/quota_charge.h"
+#include "api/routes/deleted.h"
 #include "api/routes/tables.h"
 #include "api/sorted_page.h"
 #include "api/topic_lag.h"
@@ -264,12 +265,15 @@ Co<Result<void>> deleteNamedTopic(Call& call, std::string name, Json& result) {
 
 Reply deleteTopic(Call& call) {
   const std::string& name = call.text("topic");
+  const metadata::TopicRef topic = call.context.image().topic(name);
+  const int64_t restorableMs = visibleRestoreWindow(call, topic.get(), DeletedBy::topicDeletion).ms;
   Json result = Json::object();
   const Result<void> deleted = co_await deleteNamedTopic(call, name, result);
   if (deleted.errorCode() == Error::unknownTopicOrPartition) co_return unknownTopic(name);
   if (!deleted) co_return deleted.failure();
   co_await whenBrokersCaughtUp(call);
   result["name"] = name;
+  result["restorable_ms"] = restorableMs;
   if (const auto effects = admin::effectsOfDeletion(name); !effects.empty())
     result["warnings"] = admin::textsOf(effects);
   result["dry_run"] = call.isDryRun();
@@ -372,6 +376,7 @@ constexpr Field kTopicDeleteResult[] = {
     optional("records", integer().orNull(), "In such a dry run: as in the description of the topic."),
     optional("bytes", integer(0).orNull(), "In such a dry run: as in the description of the topic."),
     kSeenResult,
+    kRestorableResult,
     kEffectsResult,
     kDryRunResult,
 };

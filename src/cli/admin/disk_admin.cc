@@ -20,7 +20,7 @@ RouteClient diskClient(const Arguments& arguments) {
 }
 
 int64_t bytesIn(const OutputJson& row, const char* name) {
-  return row.at(name).is_null() ? -1 : row.at(name).get<int64_t>();
+  return !row.contains(name) || row.at(name).is_null() ? -1 : row.at(name).get<int64_t>();
 }
 
 std::string replicaNameIn(const OutputJson& row) { return textIn(row, "topic") + '-' + textIn(row, "partition"); }
@@ -43,12 +43,12 @@ int runDiskList(const Arguments& arguments) {
   OutputJson request = OutputJson::object();
   if (arguments.positional(0)) request["broker"] = nodeIdOf(arguments);
   const OutputJson result = diskClient(arguments).call("list", request);
-  Table table({"BROKER", "PATH", "STATE", "REPLICAS", "LEAVING", "SIZE", "FREE", "TOTAL"},
-              {true, false, false, true, true, true, true, true});
+  Table table({"BROKER", "PATH", "STATE", "REPLICAS", "LEAVING", "SIZE", "FREE", "TOTAL", "KEPT"},
+              {true, false, false, true, true, true, true, true, true});
   for (const OutputJson& disk : result.at("items")) {
     const auto bytes = [&](const char* name) { return bytesCell(arguments, bytesIn(disk, name)); };
     table.row({textIn(disk, "broker"), textIn(disk, "path"), diskStateText(disk), textIn(disk, "replicas"),
-               textIn(disk, "leaving"), bytes("size"), bytes("free"), bytes("total")},
+               textIn(disk, "leaving"), bytes("size"), bytes("free"), bytes("total"), bytes("kept")},
               jsonLine(disk));
   }
   printTable(table, arguments);
@@ -251,7 +251,8 @@ std::vector<Command> diskAdminCommands() {
   return {
       {.path = "disk list",
        .summary = "Show the state and space of each disk",
-       .details = "LEAVING counts the replicas that are moving to another disk. 'mq help disks' explains the states. "
+       .details = "LEAVING counts the replicas that are moving to another disk. KEPT is the space of deleted topics "
+                  "and records that can be restored. 'mq help disks' explains the states. "
                   "The command exits with 1 if a broker does not answer.",
        .positionals = {{.name = "ID", .help = "the node id of a broker (default: all)", .required = false}},
        .flags = withBrokerFlags(withTableFlags({})),

@@ -49,11 +49,13 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'tier_client.cc',
   'tier_restore.cc',
   'topic.cc',
+  'topic_restore.cc',
   'topic_trim.cc',
   'topic_verify.cc',
   'txn.cc',
   'txn_change.cc',
   'user.cc',
+  'way_back.cc',
 ))
 
 plugin_templates = {}

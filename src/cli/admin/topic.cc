@@ -1,6 +1,8 @@
 // `mq topic create|list|describe|alter|delete|offsets|partitions`.
 #include <algorithm>
 
+#include "cli/admin/topic_restore.h"
+#include "cli/admin/way_back.h"
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
@@ -58,6 +60,8 @@ int runCreate(const Arguments& arguments) {
 }
 
 int runList(const Arguments& arguments) {
+  atMostOneOf(arguments, {"deleted", "sort"});
+  if (arguments.has("deleted")) return withRouteResponses<listDeleted>(arguments);
   const std::string_view order = choiceFlag(arguments, "sort", {"name", "partitions", "bytes"});
   Client client(clientOptions(arguments));
   auto metadata = client.metadata(nullptr);
@@ -241,20 +245,24 @@ int runDelete(const Arguments& arguments) {
   auto metadata = client.metadata(&names);
   std::string list;
   std::vector<std::pair<TopicId, std::string>> found;
+  std::vector<std::string> foundNames;
   for (const auto& topic : metadata.topics) {
     std::string name = topic.name.value_or("");
     if (!isUsable(client, topic, outcome)) continue;
     list += fmt::format("{}{} ({})", list.empty() ? "" : ", ", name, counted(topic.partitions.size(), "partition"));
     found.emplace_back(topic.topicId, name);
+    foundNames.push_back(name);
     warnOf(admin::effectsOfDeletion(name));
     warnIfLinkCopiesAgain(client, name);
   }
   if (list.empty()) return outcome.exitCode();
+  const auto wayBack = [&] { return wayBackSentence(askRestoreWindows(client, foundNames, "deletion"), foundNames); };
   if (arguments.has("dry-run")) {
     printLine("would delete " + list);
+    complain(wayBack());
     return outcome.exitCode();
   }
-  confirm(arguments, fmt::format("delete {} and all records?", list));
+  if (!arguments.has("yes")) confirm(arguments, fmt::format("delete {} and all records? {}", list, wayBack()));
   auto response = deleteTopics(client, found);
   for (const auto& result : response.responses) {
     outcome.add(fmt::format("topic {}", quoteShort(result.name.value_or(""))), result.errorCode, result.errorMessage);
@@ -304,7 +312,7 @@ constexpr std::string_view kBytesDetails =
 
 std::vector<Command> topicCommands() {
   return {
-      {.path = "topic", .summary = "Create, list, describe, alter and delete topics"},
+      {.path = "topic", .summary = "Create, list, describe, alter, delete and restore topics"},
       {.path = "topic create",
        .summary = "Create topics",
        .positionals = {kTopics},
@@ -330,12 +338,15 @@ std::vector<Command> topicCommands() {
       {.path = "topic list",
        .summary = "List topics",
        .details = kBytesDetails,
-       .flags =
-           withBrokerFlags(withTableFlags({{.name = "internal", .shortNames = "i", .help = "include internal topics"},
-                                           {.name = "sort",
-                                            .value = "name|partitions|bytes",
-                                            .help = "the order of the topics; numbers descend (default name)"}})),
-       .examples = {{"mq topic list --sort bytes", "find the topics that take the most space"}},
+       .flags = withBrokerFlags(
+           withTableFlags({{.name = "internal", .shortNames = "i", .help = "include internal topics"},
+                           {.name = "deleted", .help = "list the deleted topics and records that can be restored"},
+                           {.name = "sort",
+                            .value = "name|partitions|bytes",
+                            .help = "the order of the topics; numbers descend (default name)"}})),
+       .examples = {{"mq topic list --sort bytes", "find the topics that take the most space"},
+                    {"mq topic list --deleted",
+                     "see what can be restored, and the disk space that all its replicas take"}},
        .run = runList,
        .aliases = "ls"},
       {.path = "topic describe",
@@ -379,6 +390,7 @@ std::vector<Command> topicCommands() {
        .run = runAddPartitions},
       {.path = "topic delete",
        .summary = "Delete topics and their records",
+       .details = "By default, 'mq topic restore' can bring a topic back for a day. See: mq help deleted",
        .positionals = {kTopics},
        .flags = withBrokerFlags({kYes, kDryRun}),
        .run = runDelete},

@@ -1,4 +1,5 @@
 // `mq topic trim|empty`: moving the start of partitions forward.
+#include "cli/admin/way_back.h"
 #include "cli/client/confirmation.h"
 #include "cli/client/failover.h"
 #include "cli/client/offset_range.h"
@@ -107,11 +108,15 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
   std::string what = fmt::format("up to {} of topic {}", counted(plan.records, "record"), quoteShort(topic));
   if (plan.isDamaged) what = fmt::format("all records of the damaged partition {}", ranges.begin()->first);
   if (plan.isDamaged && wanted.begin()->second >= 0) what += fmt::format(" before offset {}", wanted.begin()->second);
+  const auto wayBack = [&] {
+    if (plan.isDamaged) return wayBackSentence({{topic, {.whyNone = "the partition is damaged"}}}, {topic});
+    return wayBackSentence(askRestoreWindows(client, {topic}, "trim"), {topic});
+  };
   Outcome outcome;
   if (arguments.has("dry-run")) {
-    printNote("would delete {}; nothing was changed (--dry-run)", what);
+    printNote("would delete {}; nothing was changed (--dry-run). {}", what, wayBack());
   } else if (plan.records > 0 || plan.isDamaged) {
-    confirm(arguments, fmt::format("permanently delete {}?", what));
+    if (!arguments.has("yes")) confirm(arguments, fmt::format("delete {}? {}", what, wayBack()));
     wanted = deleteRecords(client, topic, {.topicId = id, .left = wanted}, outcome);
   }
   Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});
@@ -136,10 +141,12 @@ std::vector<Command> trimCommands() {
   return {
       {.path = "topic trim",
        .summary = "Delete the oldest records of a topic",
-       .details = "The remaining records keep their offsets. The deletion cannot be undone. Brokers reject it for a "
+       .details = "The remaining records keep their offsets. By default, 'mq topic restore' can take the deletion back "
+                  "for a day (mq help deleted). Brokers reject it for a "
                   "topic whose cleanup.policy is only compact, unless tiered storage has lost the records.\n\nOne "
                   "partition whose last replica is damaged can be "
-                  "trimmed to an offset behind the damage, and is then served again (mq help recovery).",
+                  "trimmed to an offset behind the damage, and is then served again (mq help recovery). That cannot be "
+                  "undone.",
        .positionals = {topic},
        .flags = withBrokerFlags(
            withTableFlags({{.name = "before", .value = "POINT", .help = "the first record to keep (mq help offsets)"},
@@ -151,7 +158,7 @@ std::vector<Command> trimCommands() {
       {.path = "topic empty",
        .summary = "Delete all records and keep the topic",
        .details = "The topic's settings and the committed offsets of groups are kept. New records continue at the old "
-                  "end offset. The deletion cannot be undone.",
+                  "end offset. By default, 'mq topic restore' can take the deletion back for a day (mq help deleted).",
        .positionals = {topic},
        .flags = withBrokerFlags(withTableFlags({kYes, kDryRun})),
        .examples = {{"mq topic empty orders --yes", "empty a topic between two test runs"}},

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "admin/declarations/export.h"
+#include "cli/admin/way_back.h"
 #include "cli/apply/access_guards.h"
 #include "cli/apply/cluster_contents.h"
 #include "cli/apply/declaration_files.h"
@@ -126,23 +127,37 @@ void printDifference(const Arguments& arguments, const admin::Difference& change
   out.flush();
 }
 
-std::vector<admin::Effect> effectsOfPlan(const admin::ApplyPlan& plan) {
+std::vector<admin::Effect> effectsOfPlan(Client& client, const admin::ApplyPlan& plan) {
   std::vector<admin::Effect> effects;
-  for (const admin::Difference* change : plan.differences())
-    std::ranges::copy(change->effects, std::back_inserter(effects));
+  for (const admin::Difference* change : plan.differences()) {
+    std::vector<admin::Effect> own = change->effects;
+    addWayBack(client, change->name, own);
+    std::ranges::move(own, std::back_inserter(effects));
+  }
   return effects;
 }
 
+// Empty, or a blank and a sentence.
+std::string wayBackOfPrunedTopics(Client& client, const std::vector<const admin::Difference*>& changes) {
+  std::vector<std::string> topics;
+  for (const admin::Difference* change : changes)
+    if (change->kind == "topic" && change->action == admin::Difference::Action::remove) topics.push_back(change->name);
+  if (topics.empty()) return "";
+  return fmt::format(" {} deleted. {}", counted(topics.size(), "topic is", "topics are"),
+                     wayBackSentence(askRestoreWindows(client, topics, "deletion"), topics));
+}
+
 // A deletion needs --yes in a script too.
-void confirmPlan(const Arguments& arguments, const admin::ApplyPlan& plan) {
+void confirmPlan(const Arguments& arguments, Client& client, const admin::ApplyPlan& plan) {
   std::vector<const admin::Difference*> changes = plan.differences();
   std::erase_if(changes, [](const admin::Difference* change) {
     return !change->deletesRecords && !change->deletesPart && change->action != admin::Difference::Action::remove;
   });
-  warnOf(effectsOfPlan(plan));
+  warnOf(effectsOfPlan(client, plan));
   if (changes.empty() || arguments.has("yes")) return;
   for (const admin::Difference* change : changes) complain(plannedText(*change));
-  confirm(arguments, fmt::format("make {}?", counted(changes.size(), "change that deletes", "changes that delete")));
+  confirm(arguments, fmt::format("make {}?{}", counted(changes.size(), "change that deletes", "changes that delete"),
+                                 wayBackOfPrunedTopics(client, changes)));
 }
 
 // Without a declaration of its kind, the scope * probably means that a file was forgotten.
@@ -216,10 +231,10 @@ int runApplyFiles(const Arguments& arguments) {
   checkPlan(client, *declared, plan, arguments.has("dry-run"));
   if (arguments.has("dry-run")) {
     for (const admin::Difference* change : plan.differences()) printDifference(arguments, *change);
-    warnOf(effectsOfPlan(plan));
+    warnOf(effectsOfPlan(client, plan));
     return exitConflict;
   }
-  confirmPlan(arguments, plan);
+  confirmPlan(arguments, client, plan);
   applyPlan(client, *declared, plan, read.topicIds,
             [&](const admin::Difference& change) { printDifference(arguments, change); });
   client.returnTo(firstBroker);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cli/admin/way_back.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -50,10 +51,19 @@ std::vector<admin::Effect> effectsOfSettings(Client& client, const Resource& res
   admin::Change change{.topic = isOfTopic ? resource.name : ""};
   for (const auto& [key, value] : changes) change.settings[key] = value;
   if ((!isOfTopic && resource.type != kBrokerResource) || !admin::changesGuardedSetting(change)) return {};
-  if (resource.name.empty()) return effectsOnAllBrokers(client, change);
-  readSettingsBefore(client, resource, isOfTopic ? config::Source::dynamicTopic : config::Source::dynamicBroker,
-                     change);
-  return admin::effectsOf(change);
+  if (!resource.name.empty())
+    readSettingsBefore(client, resource, isOfTopic ? config::Source::dynamicTopic : config::Source::dynamicBroker,
+                       change);
+  auto effects = resource.name.empty() ? effectsOnAllBrokers(client, change) : admin::effectsOf(change);
+  addWayBack(client, change.topic, effects);
+  return effects;
+}
+
+void addWayBack(Client& client, const std::string& topic, std::vector<admin::Effect>& effects) {
+  RestoreWindows windows;
+  if (std::ranges::any_of(effects, &admin::Effect::isKept))
+    windows = askRestoreWindows(client, topic.empty() ? std::vector<std::string>() : std::vector{topic}, "settings");
+  admin::addWayBack(windows.contains(topic) ? std::optional(windows[topic]) : std::nullopt, effects);
 }
 
 void warnOf(const std::vector<admin::Effect>& effects) {

@@ -14,6 +14,9 @@ config::Entry entryOf(const wire::DescribeConfigsResponse::DescribeConfigsResour
 // Reads the present settings only if the changes can have an effect. What cannot be read counts as unknown.
 std::vector<admin::Effect> effectsOfSettings(Client& client, const Resource& resource, const SettingChanges& changes);
 
+// Says in each effect whether it can be undone. `topic` is empty for the brokers' defaults.
+void addWayBack(Client& client, const std::string& topic, std::vector<admin::Effect>& effects);
+
 // A question would stop a script on a terminal, which nothing tells from a typed command.
 void warnOf(const std::vector<admin::Effect>& effects);
 inline constexpr Flag kUnneededYes = {.name = "yes", .shortNames = "y", .help = "not needed: the command does not ask"};

@@ -228,7 +228,8 @@ class ReplicationRules {
 
 // Leaves out the events of an earlier topic with the same name.
 std::vector<Event> sinceCreation(std::vector<Event> events) {
-  events.erase(std::ranges::find(events, "topic-created", &Event::kind), events.end());
+  const auto beginsTopic = [](const Event& one) { return one.kind == "topic-created" || one.kind == "topic-restored"; };
+  events.erase(std::ranges::find_if(events, beginsTopic), events.end());
   return events;
 }
 

@@ -1,0 +1,38 @@
+// What the metadata says about deleted topics and records that are kept. Pure; the callers check access.
+#pragma once
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/plans/effects.h"
+#include "config/broker_settings.h"
+#include "metadata/image.h"
+
+namespace mq::api {
+
+// A deleted topic, or the hidden records of a live one.
+struct Kept {
+  std::string name;
+  TopicId id;
+  bool isTopic = false;
+  WallMs first, last;  // the deletions that are kept; equal for a topic
+  WallMs expiry;       // of the first one
+  int32_t partitions = 0;
+
+  std::string restoreCommand() const;  // that brings all of it back
+};
+
+std::optional<Kept> keptRecordsOf(const metadata::Image& image, const metadata::Topic& topic, int64_t windowMs);
+// In no particular order.
+std::vector<Kept> allKept(const metadata::Image& image, int64_t windowMs);
+// The deleted topics that had this name, oldest first.
+std::vector<Kept> keptTopicsNamed(const metadata::Image& image, std::string_view name, int64_t windowMs);
+
+enum class DeletedBy : uint8_t { topicDeletion, trim, settings };
+
+// For a deletion that is about to happen. `topic` is null for a change of the brokers' defaults.
+admin::RestoreWindow restoreWindowOf(const metadata::Image& image, const config::BrokerSettings& settings,
+                                     const metadata::Topic* topic, DeletedBy cause);
+
+}  // namespace mq::api

@@ -1,0 +1,41 @@
+// Asks the brokers what they hold of deleted topics and records. Nothing here checks access.
+#pragma once
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "admin/context.h"
+#include "api/route.h"
+
+namespace mq::api {
+
+// Brings this broker's metadata up to date. It fails without a quorum.
+Co<Result<void>> readCurrentMetadata(Call& call);
+
+struct KeptBytes {
+  std::string topicId;
+  uint64_t local = 0;
+  uint64_t tiered = 0;  // of hidden records, from their leader
+};
+struct KeptSurvey {
+  std::map<std::string, KeptBytes> byTopicId;  // of all replicas
+  std::vector<NodeId> unavailableBrokers;
+};
+Co<KeptSurvey> surveyKept(Call& call);
+
+// The bytes of deleted topics and hidden records on each disk of this broker.
+Co<std::map<DiskIndex, uint64_t>> keptBytesByDisk(admin::Context& context);
+
+// Waits until every broker has removed the deleted topics that are no longer kept, and the erased records of `live`.
+// The failure names the brokers and disks for which that is not known.
+Co<Result<void>> awaitErasure(Call& call, metadata::TopicRef live);
+
+struct LeaderStarts {
+  Offset stored, visible, retained;  // as in replica::HiddenStatus
+};
+// One result for each index, from leaders that have this broker's metadata.
+Co<std::vector<Result<LeaderStarts>>> askLeaderStarts(Call& call, metadata::TopicRef topic,
+                                                      std::vector<int32_t> indexes);
+
+}  // namespace mq::api

@@ -1,0 +1,230 @@
+// Lists and erases the deleted topics and records that are kept, and tells whether a deletion would be kept.
+#include "api/routes/deleted.h"
+
+#include <algorithm>
+
+#include "admin/deleted_topics.h"
+#include "api/cluster_access.h"
+#include "api/common_fields.h"
+#include "api/event_search.h"
+#include "api/kept_survey.h"
+#include "api/routes/tables.h"
+#include "api/topic_lookup.h"
+
+namespace mq::api {
+namespace {
+
+// --- listing
+
+Json keptRow(const Kept& kept) {
+  return {{"topic", kept.name},
+          {"id", kept.id.toString()},
+          {"kind", kept.isTopic ? "topic" : "records"},
+          {"partitions", kept.partitions},
+          {"deleted_ms", kept.last.value()},
+          {"since_ms", kept.first.value()},
+          {"expires_ms", kept.expiry.value()}};
+}
+
+std::string keptSortKey(const Kept& kept) {
+  return fmt::format("{} {} {}", kept.name, kept.isTopic ? numberKey(kept.last.value()) : "~", kept.id);
+}
+
+uint64_t tieredBytesOfKeptTopic(const metadata::Image& image, const TopicId& id) {
+  uint64_t bytes = 0;
+  for (const auto& [index, head] : image.keptTopic(id)->tierHeads) bytes += static_cast<uint64_t>(head->bytes);
+  return bytes;
+}
+
+Reply getDeleted(Call& call) {
+  if (auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
+  const metadata::ImageRef image = call.context.feed().image();
+  std::vector<Kept> all = allKept(*image, call.context.settings().restoreWindowMs);
+  std::erase_if(all, [&](const Kept& kept) { return !isListed(call, kept.name); });
+  std::vector<std::pair<std::string, Kept>> sorted;
+  sorted.reserve(all.size());
+  for (const Kept& kept : all) sorted.emplace_back(keptSortKey(kept), kept);
+  std::ranges::sort(sorted, {}, [](const auto& row) -> const std::string& { return row.first; });
+  KeptSurvey survey;
+  if (!sorted.empty()) survey = co_await surveyKept(call);
+  Json result = {{"unavailable_brokers", nodeList(survey.unavailableBrokers)}};
+  for (const auto& [key, kept] : pageOf(call, sorted, [](const auto& row) { return row.first; }, result)) {
+    const KeptBytes& bytes = survey.byTopicId[kept.id.toString()];
+    Json row = keptRow(kept);
+    row["bytes"] = bytes.local;
+    row["tiered_bytes"] = kept.isTopic ? tieredBytesOfKeptTopic(*image, kept.id) : bytes.tiered;
+    result["items"].push_back(std::move(row));
+  }
+  co_return std::move(result);
+}
+
+// --- before a deletion
+
+Json restoreWindowRow(Call& call, const metadata::Topic* topic) {
+  const std::string& by = call.text("by");
+  const DeletedBy cause = by == "trim"       ? DeletedBy::trim
+                          : by == "settings" ? DeletedBy::settings
+                                             : DeletedBy::topicDeletion;
+  const admin::RestoreWindow window = visibleRestoreWindow(call, topic, cause);
+  return {{"topic", topic != nullptr ? Json(topic->name) : Json()},
+          {"restorable_ms", window.ms},
+          {"reason", nullIfEmpty(window.whyNone)}};
+}
+
+Reply getRestoreWindows(Call& call) {
+  Json items = Json::array();
+  if (!call.has("topic")) {
+    if (auto allowed = authorizeOnCluster(call, admin::Operation::describeConfigs); !allowed)
+      co_return allowed.failure();
+    items.push_back(restoreWindowRow(call, nullptr));
+    co_return Json{{"items", std::move(items)}};
+  }
+  for (const Json& name : call.at("topic")) {
+    const auto topic = describableTopic(call, name.get_ref<const std::string&>());
+    if (!topic) co_return topic.failure();
+    items.push_back(restoreWindowRow(call, topic->get()));
+  }
+  co_return Json{{"items", std::move(items)}};
+}
+
+// --- erasing
+
+// Tells a repeated erasure from a mistyped name.
+Co<bool> wasEverDeleted(Call& call) {
+  const EventQuery query{.kinds = {"topic-deleted", "kept-erased"}, .topic = call.text("topic"), .limit = 1};
+  const FoundEvents found = co_await findEvents(call, query);
+  co_return !found.events.empty();
+}
+
+Co<Result<void>> eraseHiddenRecords(Call& call, metadata::TopicRef topic) {
+  const auto erased =
+      co_await call.context.controllerFor(call.principal).ask(controller::EraseRecordsRequest{.topic = topic->id});
+  call.context.audit().changed(call.principal, "EraseDeletedRecords", security::Resource::topic(topic->name).toString(),
+                               erased.errorCode());
+  if (!erased) co_return erased.failure();
+  co_return Result<void>();
+}
+
+Reply deleteKept(Call& call) {
+  const Result<KeptSelection> selected = co_await selectKept(call);
+  if (!selected) co_return selected.failure();
+  const metadata::ImageRef image = call.context.feed().image();
+  const metadata::TopicRef live = selected->live;
+  if (!live && selected->topics.empty()) {
+    const auto id = Uuid::parse(call.has("id") ? call.text("id") : "");
+    const bool isRepeated = call.has("id") ? id && image->wasDeleted(*id) : co_await wasEverDeleted(call);
+    if (!isRepeated) co_return nothingIsKept(call);
+  }
+  Json result = {{"items", Json::array()}, {"dry_run", call.isDryRun()}};
+  std::vector<TopicId> ids;
+  for (const Kept& kept : selected->topics) {
+    ids.push_back(kept.id);
+    result["items"].push_back(keptRow(kept));
+  }
+  const int64_t windowMs = call.context.settings().restoreWindowMs;
+  const std::optional<Kept> records = live ? keptRecordsOf(*image, *live, windowMs) : std::nullopt;
+  if (records) result["items"].push_back(keptRow(*records));
+  if (call.isDryRun()) co_return std::move(result);
+
+  Result<void> done;
+  if (!ids.empty()) done = co_await admin::eraseDeletedTopics(call.context, call.principal, std::move(ids));
+  // With a former retention, the records that the present one has yet to delete would be kept.
+  if (done && live && (records || image->formerRetention(live->id) != nullptr))
+    done = co_await eraseHiddenRecords(call, live);
+  if (done && image->level(metadata::kClusterVersion) >= metadata::kClusterVersionRestore)
+    done = co_await awaitErasure(call, live);
+  if (!done) co_return done.failure();
+  co_return std::move(result);
+}
+
+// --- the table
+
+// The last two fields belong to the list only.
+constexpr Field kKeptListRow[] = {
+    kTopicArgument,
+    field("id", text(), "The id of the topic."),
+    kKeptKindResult,
+    field("partitions", integer(0), "The number of partitions of which something is kept."),
+    field("deleted_ms", integer(), "The time of the latest deletion."),
+    field("since_ms", integer(), "The time of the earliest deletion that is kept."),
+    field("expires_ms", integer(), "When that deletion becomes final. Retention or a full disk can end it sooner."),
+    field("bytes", integer(0), "The disk space that it takes, on all replicas."),
+    field("tiered_bytes", integer(0), "Its size in tiered storage."),
+};
+constexpr auto kErasedRow = std::span<const Field>(kKeptListRow).first(std::size(kKeptListRow) - 2);
+constexpr Field kKeptListArguments[] = {kContainsArgument, kLimitArgument, kAfterArgument};
+constexpr Field kKeptListResult[] = {
+    field("items", listOf(object("Deleted", kKeptListRow)), "By name, and then by the time of the deletion."),
+    kTotalResult, kNextResult, kUnavailableResult};
+
+constexpr Field kRestoreWindowArguments[] = {
+    optional("topic", listOf(text(1, 249), 1, 1000), "The topics. Without any, those that use the brokers' defaults."),
+    optional("by", oneOf("deletion|trim|settings"), "What would delete the records.", R"("deletion")")};
+constexpr Field kRestoreWindowRow[] = {field("topic", text().orNull(), "The name of the topic."), kRestorableResult,
+                                       field("reason", text().orNull(), "Why it cannot.")};
+constexpr Field kRestoreWindowResult[] = {
+    field("items", listOf(object("RestoreWindow", kRestoreWindowRow)), "In the order of the request.")};
+
+constexpr Field kEraseArguments[] = {kTopicArgument, kKeptIdArgument, kDryRunArgument};
+constexpr Field kEraseResult[] = {field("items", listOf(object("Erased", kErasedRow)), "What was kept until now."),
+                                  kDryRunResult};
+
+constexpr Route kDeletedRoutes[] = {
+    {.name = "deleted.list",
+     .path = "/deleted",
+     .summary = "List the deleted topics and records that can be restored.",
+     .needs = "Alter on the cluster",
+     .arguments = kKeptListArguments,
+     .result = kKeptListResult,
+     .isOnKafkaPort = true,
+     .handle = getDeleted},
+    {.name = "deleted.windows",
+     .path = "/restore-windows",
+     .summary = "Show whether a deletion could be taken back, and for how long.",
+     .needs = "Describe on each topic; without topics, DescribeConfigs on the cluster",
+     .arguments = kRestoreWindowArguments,
+     .result = kRestoreWindowResult,
+     .isOnKafkaPort = true,
+     .handle = getRestoreWindows},
+    {.name = "deleted.erase",
+     .method = Method::remove,
+     .path = "/deleted/{topic}",
+     .summary = "Erase the deleted topics of a name, and the deleted records of the topic that has it now.",
+     .needs = "Alter on the cluster",
+     .arguments = kEraseArguments,
+     .result = kEraseResult,
+     .isOnKafkaPort = true,
+     .handle = deleteKept},
+};
+
+}  // namespace
+
+admin::RestoreWindow visibleRestoreWindow(Call& call, const metadata::Topic* topic, DeletedBy cause) {
+  admin::Context& context = call.context;
+  admin::RestoreWindow window = restoreWindowOf(context.image(), context.settings(), topic, cause);
+  if (window.ms > 0 && topic != nullptr &&
+      !context.allows(call.principal, security::onTopic(admin::Operation::describeConfigs, topic->name)))
+    window.ms = context.settings().restoreWindowMs;
+  return window;
+}
+
+Co<Result<KeptSelection>> selectKept(Call& call) {
+  if (auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
+  if (const Result<void> current = co_await readCurrentMetadata(call); !current) co_return current.failure();
+  const metadata::Image& image = call.context.image();
+  KeptSelection selected{image.topic(call.text("topic")),
+                         keptTopicsNamed(image, call.text("topic"), call.context.settings().restoreWindowMs)};
+  if (!call.has("id")) co_return std::move(selected);
+  if (selected.live && selected.live->id.toString() != call.text("id")) selected.live = nullptr;
+  std::erase_if(selected.topics, [&](const Kept& kept) { return kept.id.toString() != call.text("id"); });
+  co_return std::move(selected);
+}
+
+Failure nothingIsKept(const Call& call) {
+  return failure(Error::unknownTopicOrPartition, "No topic {}{} exists, and no deleted one is kept.",
+                 quoteShort(call.text("topic")), call.has("id") ? " with the id " + quoteShort(call.text("id")) : "");
+}
+
+std::span<const Route> deletedRoutes() { return kDeletedRoutes; }
+
+}  // namespace mq::api

@@ -1,0 +1,378 @@
+// Restores a deleted topic, or the deleted records of a live one.
+#include <algorithm>
+#include <ranges>
+#include <set>
+
+#include <fmt/ranges.h>
+
+#include "admin/changes.h"
+#include "admin/deleted_topics.h"
+#include "api/body_access.h"
+#include "api/common_fields.h"
+#include "api/kept_survey.h"
+#include "api/metadata_change.h"
+#include "api/partition_offsets.h"
+#include "api/records/leaders.h"
+#include "api/routes/deleted.h"
+#include "api/routes/tables.h"
+#include "base/escape.h"
+#include "base/wording.h"
+#include "controller/keeping.h"
+#include "monitor/finding.h"
+
+namespace mq::api {
+namespace {
+
+constexpr Duration kServedWithin = 10s;
+constexpr Duration kServedPollPause = 20ms;
+constexpr size_t kLossesNamed = 5;
+
+struct RestoredRow {
+  int32_t partition = 0;
+  std::optional<Offset> oldStart = std::nullopt, newStart = std::nullopt, end = std::nullopt;
+  std::string missing = {};
+
+  bool moves() const { return newStart < oldStart; }
+};
+using RestoredRows = std::vector<RestoredRow>;
+
+bool lacksRecords(const RestoredRow& row) { return !row.missing.empty(); }
+
+Json restoreResult(const Call& call, const std::string& name, const TopicId& id, bool isTopic,
+                   const RestoredRows& rows) {
+  const auto number = [](const std::optional<Offset>& offset) { return offset ? Json(offset->value()) : Json(); };
+  Json result = {{"topic", name},
+                 {"id", id.toString()},
+                 {"kind", isTopic ? "topic" : "records"},
+                 {"complete", std::ranges::none_of(rows, lacksRecords)},
+                 {"partitions", Json::array()},
+                 {"dry_run", call.isDryRun()}};
+  for (const RestoredRow& row : rows)
+    result["partitions"].push_back({{"partition", row.partition},
+                                    {"old_start", number(row.oldStart)},
+                                    {"new_start", number(row.newStart)},
+                                    {"end", number(row.end)},
+                                    {"missing", nullIfEmpty(row.missing)}});
+  return result;
+}
+
+// A restore takes back only what was asked for, and the operator may have meant more.
+void mentionOlderDeletions(Call& call, const TopicId& id, Json& result) {
+  const metadata::Image& image = call.context.image();
+  const metadata::TopicRef topic = image.topic(id);
+  if (call.isDryRun() || topic == nullptr) return;
+  if (const auto kept = keptRecordsOf(image, *topic, call.context.settings().restoreWindowMs))
+    result["kept_since_ms"] = kept->first.value();
+}
+
+// --- the records of a live topic
+
+std::string_view whyRemoved(const metadata::Hidden& hidden, Offset available) {
+  if (hidden.isQueue) return "the partition is trimmed so often that it counts as a queue";
+  switch (hidden.removeBelow < available ? metadata::HiddenRemoval::expired : hidden.removal) {
+    case metadata::HiddenRemoval::expired: return "the restore window or the former retention has ended for them";
+    case metadata::HiddenRemoval::erased: return "they were erased";
+    case metadata::HiddenRemoval::space: return "a broker needed their disk space";
+    case metadata::HiddenRemoval::none:
+    case metadata::HiddenRemoval::notKept: break;
+  }
+  return "they were not kept";
+}
+
+RestoredRow plannedRow(int32_t index, const metadata::Hidden& hidden, WallMs since,
+                       const Result<LeaderStarts>& starts) {
+  if (!starts) return {.partition = index, .missing = "no leader reported its records: " + messageOf(starts.failure())};
+  const controller::RecordsRestore plan =
+      controller::planRestore(&hidden, since, starts->stored, starts->visible, starts->retained);
+  std::vector<std::string> losses;
+  if (plan.wanted < plan.available)
+    losses.push_back(fmt::format("the offsets {} to {} are gone, because {}", plan.wanted, plan.available - 1,
+                                 whyRemoved(hidden, plan.available)));
+  if (plan.available < plan.start)
+    losses.push_back(
+        fmt::format("the topic's settings would delete the offsets {} to {} again, so raise its retention "
+                    "first",
+                    plan.available, plan.start - 1));
+  return {.partition = index,
+          .oldStart = starts->visible,
+          .newStart = plan.start,
+          .missing = fmt::to_string(fmt::join(losses, "; "))};
+}
+
+// Of the partitions whose start has moved since that time.
+Co<RestoredRows> planRecordsRestore(Call& call, metadata::TopicRef topic, WallMs since) {
+  const metadata::ImageRef image = call.context.feed().image();
+  std::vector<int32_t> indexes;
+  for (int32_t index = 0; index < topic->partitionCount(); ++index)
+    if (const auto hidden = image->hidden({topic->id, index}); hidden && (hidden->isQueue || hidden->startAt(since)))
+      indexes.push_back(index);
+  const std::vector<Result<LeaderStarts>> starts = co_await askLeaderStarts(call, topic, indexes);
+  RestoredRows rows;
+  for (size_t i = 0; i < indexes.size(); ++i) {
+    RestoredRow row = plannedRow(indexes[i], *image->hidden({topic->id, indexes[i]}), since, starts[i]);
+    if (row.moves() || lacksRecords(row)) rows.push_back(std::move(row));
+  }
+  co_return rows;
+}
+
+std::string lossesText(const metadata::Topic& topic, const RestoredRows& rows) {
+  std::vector<std::string> losses;
+  for (const RestoredRow& row : rows)
+    if (lacksRecords(row)) losses.push_back(fmt::format("In {}:{}, {}.", topic.name, row.partition, row.missing));
+  if (const size_t count = losses.size(); count > kLossesNamed) {
+    losses.resize(kLossesNamed);
+    losses.push_back(
+        fmt::format("{} records too.", counted(count - kLossesNamed, "more partition lacks", "more partitions lack")));
+  }
+  return fmt::to_string(fmt::join(losses, " "));
+}
+
+// Why the metadata may not know of a deletion since that time. Empty: it would.
+std::string whyDeletionsAreUnknown(Call& call, const metadata::Topic& topic, WallMs since) {
+  admin::Context& context = call.context;
+  const admin::RestoreWindow window = restoreWindowOf(context.image(), context.settings(), &topic, DeletedBy::trim);
+  if (window.ms == 0) return fmt::format("Deleted records are not kept, because {}.", window.whyNone);
+  const int64_t windowMs = context.settings().restoreWindowMs;
+  if (context.shard().wallNow() - since <= windowMs) return "";
+  return fmt::format("Records that were deleted more than {} ago are gone.", monitor::spanText(windowMs));
+}
+
+// Replaces the planned starts by those that the leaders serve.
+Co<void> confirmStarts(Call& call, metadata::TopicRef topic, RestoredRows& rows) {
+  Shard& shard = call.context.shard();
+  const Instant giveUpAt = shard.now() + kServedWithin / 2;
+  std::vector<RestoredRow*> open;
+  for (RestoredRow& row : rows)
+    if (row.moves()) open.push_back(&row);
+  while (!open.empty()) {
+    std::vector<int32_t> indexes;
+    indexes.reserve(open.size());
+    for (const RestoredRow* row : open) indexes.push_back(row->partition);
+    const std::vector<Result<LeaderStarts>> starts = co_await askLeaderStarts(call, topic, std::move(indexes));
+    std::vector<RestoredRow*> behind;
+    for (size_t i = 0; i < open.size(); ++i) {
+      RestoredRow& row = *open[i];
+      if (starts[i] && starts[i]->visible <= row.newStart) continue;
+      if (shard.now() < giveUpAt) {
+        behind.push_back(&row);
+      } else if (starts[i]) {
+        row.missing += fmt::format("{}the offsets {} to {} were deleted during the restore",
+                                   lacksRecords(row) ? "; " : "", *row.newStart, starts[i]->visible - 1);
+        row.newStart = starts[i]->visible;
+      } else {
+        row.missing += fmt::format("{}no leader confirmed the restore", lacksRecords(row) ? "; " : "");
+      }
+    }
+    open = std::move(behind);
+    if (!open.empty()) co_await shard.after(kServedPollPause);
+  }
+}
+
+Co<Result<void>> lowerStarts(Call& call, metadata::TopicRef topic, const RestoredRows& rows) {
+  controller::RestoreRecordsRequest request{.topic = topic->id};
+  std::vector<controller::Change::Value> values;
+  for (const RestoredRow& row : rows) {
+    if (!row.moves()) continue;
+    request.partitions.push_back({row.partition, *row.newStart});
+    values.push_back({fmt::format("{}:{}", topic->name, row.partition), fmt::to_string(*row.oldStart),
+                      fmt::to_string(*row.newStart)});
+  }
+  const auto done = co_await call.context.controllerFor(call.principal).ask(std::move(request));
+  call.context.audit().changed(call.principal, "RestoreRecords", security::Resource::topic(topic->name).toString(),
+                               done.errorCode(), counted(values.size(), "partition"));
+  if (!done) co_return done.failure();
+  admin::recordRecordsRestore(call.context, call.principal, topic->name, std::move(values));
+  co_return Result<void>();
+}
+
+Failure nothingToRestore(const KeptSelection& selected, const std::string& whyUnknown) {
+  std::string text =
+      fmt::format("No records of {} that were deleted since that time are kept. {}", quoteShort(selected.live->name),
+                  whyUnknown.empty() ? "What ordinary retention or compaction deletes is gone." : whyUnknown);
+  if (!selected.topics.empty())
+    text += fmt::format(" A deleted topic of that name is kept, with the id {}.", selected.topics.back().id);
+  return {Error::resourceNotFound, std::move(text)};
+}
+
+Reply restoreRecords(Call& call, const KeptSelection& selected) {
+  const metadata::TopicRef topic = selected.live;
+  if (call.has("as") || call.flag("keep_all"))
+    co_return failure(Error::invalidRequest,
+                      "The topic {} exists. Only a deleted topic can get another name or lose its retention.",
+                      quoteShort(topic->name));
+  if (!call.has("since_ms"))
+    co_return failure(Error::invalidRequest, "The topic {} exists. Say since when its deletions are taken back.",
+                      quoteShort(topic->name));
+  const WallMs since(call.integer("since_ms"));
+  const std::string whyUnknown = whyDeletionsAreUnknown(call, *topic, since);
+  RestoredRows rows = co_await planRecordsRestore(call, topic, since);
+  if (rows.empty() && (!call.flag("if_deleted") || !whyUnknown.empty()))
+    co_return nothingToRestore(selected, whyUnknown);
+
+  const bool moves = std::ranges::any_of(rows, &RestoredRow::moves);
+  const auto refuses = [&] { return std::ranges::any_of(rows, lacksRecords) && !call.flag("partial"); };
+  if (!call.isDryRun() && !rows.empty()) {
+    if (!moves) co_return failure(Error::offsetOutOfRange, "Nothing can be restored. {}", lossesText(*topic, rows));
+    if (refuses()) co_return failure(Error::policyViolation, "Records are missing. {}", lossesText(*topic, rows));
+    if (const Result<void> lowered = co_await lowerStarts(call, topic, rows); !lowered) co_return lowered.failure();
+    co_await whenBrokersCaughtUp(call);
+    co_await confirmStarts(call, topic, rows);
+    if (refuses())
+      co_return failure(Error::offsetOutOfRange, "The restore is incomplete. {}", lossesText(*topic, rows));
+  }
+  Json result = restoreResult(call, topic->name, topic->id, /*isTopic=*/false, rows);
+  if (!whyUnknown.empty()) result["warnings"].push_back(whyUnknown);
+  mentionOlderDeletions(call, topic->id, result);
+  co_return std::move(result);
+}
+
+// --- a deleted topic
+
+// The principals whom an ACL allows to read a topic of this name. Null: everyone may.
+Json readersOf(admin::Context& context, const std::string& name) {
+  const security::AccessPolicy& policy = context.authorizer().policy();
+  std::set<std::string> readers;
+  bool hasAcl = false;
+  for (const auto& entry : *context.image().security().acls) {
+    const metadata::Acl& acl = entry.first;
+    if (acl.resource != metadata::AclResource::topic || !acl.coversName(name)) continue;
+    hasAcl = true;
+    if (acl.permission == metadata::AclPermission::allow &&
+        (security::operationsGovernedBy(acl) & security::bitOf(Operation::read)) != 0)
+      readers.insert(acl.principal);
+  }
+  return !policy.isOn || (!hasAcl && policy.allowEveryoneIfNoAcl) ? Json() : Json(readers);
+}
+
+// Returns how many partitions are still not served when the time is up.
+Co<size_t> awaitServing(Call& call, const std::string& name, size_t count) {
+  Shard& shard = call.context.shard();
+  const Instant giveUpAt = shard.now() + kServedWithin;
+  std::vector<TopicPartition> partitions;
+  for (int32_t index = 0; std::cmp_less(index, count); ++index) partitions.push_back({name, index});
+  while (true) {
+    const GatheredOffsets gathered = co_await gatherOffsets(call.service, partitions);
+    const auto left = std::ranges::count_if(gathered.partitions, [](const auto& offsets) { return !offsets; });
+    if (left == 0 || shard.now() >= giveUpAt) co_return static_cast<size_t>(left);
+    co_await shard.after(kServedPollPause);
+  }
+}
+
+Failure ambiguousName(const Call& call, const std::vector<Kept>& topics) {
+  std::vector<std::string> choices;
+  for (const Kept& kept : topics | std::views::reverse)
+    choices.push_back(
+        fmt::format("{} (deleted {} ago)", kept.id, monitor::spanText(call.context.shard().wallNow() - kept.last)));
+  return failure(Error::duplicateResource, "{} deleted topics had the name {}. Choose one by its id: {}.",
+                 topics.size(), quoteShort(call.text("topic")), monitor::someOf(std::move(choices)));
+}
+
+Reply restoreTopic(Call& call, std::vector<Kept> topics) {
+  if (call.has("since_ms"))
+    std::erase_if(topics, [&](const Kept& kept) { return kept.last.value() < call.integer("since_ms"); });
+  if (topics.empty())
+    co_return failure(Error::resourceNotFound, "The topic {} was deleted before that time.",
+                      quoteShort(call.text("topic")));
+  if (topics.size() > 1) co_return ambiguousName(call, topics);
+  const TopicId id = topics.front().id;
+  const admin::TopicRestore wanted{.id = id,
+                                   .name = call.has("as") ? call.text("as") : "",
+                                   .keepsAll = call.flag("keep_all"),
+                                   .acceptsLoss = call.flag("partial"),
+                                   .isDryRun = call.isDryRun()};
+  const Result<controller::RestorePlan> plan =
+      co_await admin::restoreDeletedTopic(call.context, call.principal, wanted);
+  if (!plan) co_return plan.failure();
+
+  RestoredRows rows;
+  Json aborted = Json::array();
+  for (const controller::RestoredPartition& partition : plan->partitions) {
+    const auto index = static_cast<int32_t>(rows.size());
+    rows.push_back(
+        {.partition = index, .newStart = partition.start, .end = partition.end, .missing = partition.missing});
+    for (const auto& open : partition.aborted)
+      aborted.push_back(
+          {{"partition", index}, {"producer_id", open.producer.value()}, {"first_offset", open.first.value()}});
+  }
+  Json result = restoreResult(call, plan->name, id, /*isTopic=*/true, rows);
+  result["aborted_transactions"] = std::move(aborted);
+  result["readers"] = readersOf(call.context, plan->name);
+  result["settings"] = Json::object();
+  for (const auto& [key, value] : plan->configs) result["settings"][key] = value;
+  if (call.isDryRun()) co_return std::move(result);
+  co_await whenBrokersCaughtUp(call);
+  if (const size_t left = co_await awaitServing(call, plan->name, rows.size()); left > 0)
+    result["warnings"].push_back(fmt::format("{} not served yet.", counted(left, "partition is", "partitions are")));
+  mentionOlderDeletions(call, id, result);
+  co_return std::move(result);
+}
+
+Reply postRestore(Call& call) {
+  const Result<KeptSelection> selected = co_await selectKept(call);
+  if (!selected) co_return selected.failure();
+  if (!selected->live && selected->topics.empty()) co_return nothingIsKept(call);
+  // If both exist, a time means the records of the live topic, unless another argument needs a deleted one.
+  const bool meansRecords = call.has("since_ms") && !call.has("as") && !call.flag("keep_all");
+  if (selected->live && (selected->topics.empty() || meansRecords)) co_return co_await restoreRecords(call, *selected);
+  co_return co_await restoreTopic(call, selected->topics);
+}
+
+// --- the table
+
+constexpr Field kRestoreArguments[] = {
+    kTopicArgument,
+    optional("since_ms", integer(0), "Take back the deletions from this time on. A topic that exists needs it."),
+    kKeptIdArgument,
+    optional("as", text(1, 249), "Give a deleted topic this name."),
+    optional("keep_all", boolean(), "Turn the retention of a deleted topic off.", "false"),
+    optional("partial", boolean(), "Restore what is left, although records are missing.", "false"),
+    optional("if_deleted", boolean(), "Succeed if no records were deleted since `since_ms`.", "false"),
+    kDryRunArgument,
+};
+constexpr Field kRestoredPartitionRow[] = {
+    kPartitionArgument,
+    field("old_start", integer().orNull(), "The start before the restore; null for a deleted topic."),
+    field("new_start", integer().orNull(), "The start after it. Both are null if no leader reported them."),
+    field("end", integer().orNull(), "The end, for a deleted topic."),
+    field("missing", text().orNull(), "Which records do not come back, and why."),
+};
+constexpr Field kAbortedByRestoreRow[] = {
+    kPartitionArgument,
+    field("producer_id", integer(), "The producer of the transaction."),
+    field("first_offset", integer(), "Its first record in the partition."),
+};
+constexpr Field kRestoreResult[] = {
+    field("topic", text(), "The name that the topic has after the restore."),
+    field("id", text(), "The id of the topic. A restore does not change it."),
+    kKeptKindResult,
+    field("complete", boolean(), "Whether nothing is missing. If not, a request without `partial` is refused."),
+    field("partitions", listOf(object("RestoredPartition", kRestoredPartitionRow)),
+          "The affected partitions, by number."),
+    optional("settings", mapOf(text()), "The own settings of a deleted topic after the restore."),
+    optional("readers", listOf(text()).orNull(),
+             "For a deleted topic, the principals that an ACL allows to read its name; null if everyone may."),
+    optional("aborted_transactions", listOf(object("AbortedByRestore", kAbortedByRestoreRow)),
+             "The transactions that were open in a deleted topic. They may have committed in other topics."),
+    optional("kept_since_ms", integer(), "Present if further records are kept. This `since_ms` restores them."),
+    optional("warnings", listOf(text()), "Present if something needs attention."),
+    kDryRunResult,
+};
+
+constexpr Route kRestoreRoutes[] = {
+    {.name = "deleted.restore",
+     .method = Method::post,
+     .path = "/deleted/{topic}/restore",
+     .summary = "Bring back a deleted topic, or the records that a trim or a lowered retention has deleted.",
+     .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
+     .arguments = kRestoreArguments,
+     .result = kRestoreResult,
+     .isOnKafkaPort = true,
+     .handle = postRestore},
+};
+
+}  // namespace
+
+std::span<const Route> restoreRoutes() { return kRestoreRoutes; }
+
+}  // namespace mq::api
