@@ -162,10 +162,15 @@ def test_topics_settings_and_access():
 
         append(node, "t", 0, 10, now_ms())
         trimmed = stage.request("DeleteRecords", "records-deleted", "mq topic trim t:0 --before 3 --yes")
-        assert values_of(trimmed) == {"t:0": ("0", "3")} and trimmed["undo"] is None
+        assert values_of(trimmed) == {"t:0": ("0", "3")}
+        stage.undo(trimmed)
+        node.mq("topic", "trim", "t:0", "--before", "3", "--yes")
         assert values_of(stage.route("topics.trim", "records-deleted", "t", partitions=[0], before_offset=5)) == {"t:0": ("3", "5")}
+        assert values_of(stage.route("deleted.restore", "records-restored", "t", since_ms=0)) == {"t:0": ("5", "0")}
         assert values_of(stage.request("DeleteTopics", "topic-deleted", "mq topic delete t --yes"))["retention.ms"] == ("3888000000", None)
         stage.route("topics.delete", "topic-deleted", "u")
+        stage.route("deleted.restore", "topic-restored", "t")
+        stage.route("deleted.erase", "kept-erased", "u")
         assert "was deleted" in node.mq("explain", "topic", "u", check=False).stderr
         assert node.stop() == 0 and "hunter" not in (node.data / "events.jsonl").read_text()
 

@@ -41,6 +41,15 @@ def test_compression():
                 Cue("seq 1000", after=has_records("logs", 2000)))
 
 
+def test_deleted_by_mistake():
+    an_hour_old = """seq 1000 | jq -c '{value: tostring, ts: (now - 3600 | floor * 1000)}' | mq produce orders -J --create"""
+    run_session([Step("mq serve --data-dir mq-data --set log.retention.check.interval.ms=100"), *page_steps("deleted")],
+                Cue("mq topic delete", before=an_hour_old), Cue("mq topic list", varies=True),
+                Cue("mq topic restore", after=has_records("orders", 1000)),
+                Cue("mq topic alter", after=f"until {has_records('orders', 0)}; do sleep 0.1; done"),
+                Cue("mq topic restore", after=has_records("orders", 1000)))
+
+
 def outage(start):
     """The cues of the section "Trying the cluster". `start` starts node 3 again."""
     return [Cue("mq doctor", before=brokers_run(1, 2, 3), settles=True), Cue("seq 51", before="kill %3; wait $!"),
