@@ -13,6 +13,8 @@ namespace {
 // The leader's own write gets at least this long, so that a deletion with a timeout of 0 can succeed.
 constexpr Duration kOwnDeleteWithin = 10s;
 constexpr Duration kReplicatedDeleteWithin = 1s;
+// If the controller has not recorded a trim by then, its records are removed instead of kept.
+constexpr Duration kKeepingAwaitedFor = 5s;
 
 // Runs fn(partition) on the shard that owns it.
 template <class T, class Fn>
@@ -26,19 +28,19 @@ kj::Promise<Result<T>> atPartition(Context& context, const Result<metadata::Topi
 }
 
 // A damaged log can be trimmed whatever its topic is, because nothing else brings its last replica back.
-kj::Promise<Result<Offset>> deleteAtOwner(Context& context, const Located& located, Offset before,
-                                          bool isInternalTopic) {
+kj::Promise<Result<Offset>> deleteAtOwner(Context& context, const Located& located, Offset before, bool isInternalTopic,
+                                          Duration patience) {
   if (located.error != Error::none) return Result<Offset>(located.error);
-  return atOwner(
-      context, located.id,
-      [id = located.id, before, isInternalTopic](replica::Partitions& partitions) -> kj::Promise<Result<Offset>> {
-        replica::Partition* partition = partitions.find(id);
-        if (partition != nullptr && partition->isLeader() && partition->offlineReason())
-          return partitions.trimDamaged(id, before);
-        if (isInternalTopic) return Result<Offset>(Error::invalidTopicException);
-        if (partition == nullptr) return Result<Offset>(partitions.whyMissing(id));
-        return partition->deleteRecords(before);
-      });
+  return atOwner(context, located.id,
+                 [id = located.id, before, isInternalTopic,
+                  patience](replica::Partitions& partitions) -> kj::Promise<Result<Offset>> {
+                   replica::Partition* partition = partitions.find(id);
+                   if (partition != nullptr && partition->isLeader() && partition->offlineReason())
+                     return partitions.trimDamaged(id, before);
+                   if (isInternalTopic) return Result<Offset>(Error::invalidTopicException);
+                   if (partition == nullptr) return Result<Offset>(partitions.whyMissing(id));
+                   return partition->deleteRecords(before, patience);
+                 });
 }
 
 Result<Offset> startIfReadable(replica::Partition& partition) {
@@ -119,12 +121,12 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
   for (const RecordDeletion& deletion : deletions) {
     // The owner runs both calls in this order.
     starts.push_back(atPartition<Offset>(context, found, deletion.partition, startIfReadable));
-    auto deleted = deleteAtOwner(context, locate(found, deletion.partition), deletion.before, isInternal(topic));
-    if (const metadata::Partition* partition = found ? (*found)->partition(deletion.partition) : nullptr) {
-      const Duration limit = std::max(timeout, partition->isr.size() > 1 ? kReplicatedDeleteWithin : kOwnDeleteWithin);
-      deleted = timingOut(context, limit, kj::mv(deleted));
-    }
-    pending.push_back(kj::mv(deleted));
+    const metadata::Partition* partition = found ? (*found)->partition(deletion.partition) : nullptr;
+    const bool isReplicated = partition != nullptr && partition->isr.size() > 1;
+    const Duration limit = std::max(timeout, isReplicated ? kReplicatedDeleteWithin : kOwnDeleteWithin);
+    auto deleted = deleteAtOwner(context, locate(found, deletion.partition), deletion.before, isInternal(topic),
+                                 std::min(kKeepingAwaitedFor, limit / 2));
+    pending.push_back(timingOut(context, limit, kj::mv(deleted)));
   }
   auto results = co_await resultsInOrder(found, std::move(pending));
   std::vector<kj::Promise<Result<Offset>>> startsAfter;
