@@ -8,7 +8,7 @@ from support.cold_reads import damage_on_disk
 from support.node import Node, free_port
 from support.previews import agree
 from support.records import batch
-from support.tiered import (LOCAL, NOT_LEADER, OUT_OF_RANGE, STORAGE_ERROR, TIERED, TIMED_OUT, WITHIN, DirectoryStore, Reader, create,
+from support.tiered import (LOCAL, NOT_LEADER, OUT_OF_RANGE, STORAGE_ERROR, TIERED, TIMED_OUT, WITHIN, DirectoryStore, Reader, create,, erase
                             expected, fill, metric, rows, send, settings, wait_tiered)
 from support.transactional import Producer
 from support.wire import eventually
@@ -236,6 +236,7 @@ def test_gc_deletes_only_the_garbage_of_this_cluster():
         wait_tiered(node, "gone")
         late = store.files("*.log")[0]
         node.mq("topic", "delete", "gone", "--yes")
+        erase(node, "gone")
         assert eventually(lambda: "tier-purged" in node.log(), WITHIN)
         create(node, "t", **TIERED)
         fill(node, "t", 0, 300)

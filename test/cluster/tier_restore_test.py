@@ -7,7 +7,7 @@ from support.node import Node
 from support.quorum import Quorum
 from support.records import Client, batch
 from support.tier_restores import lost_cluster, restore
-from support.tiered import LOCAL, TIERED, WITHIN, DirectoryStore, Reader, create, expected, fill, rows, send, settings, wait_tiered
+from support.tiered import LOCAL, TIERED, WITHIN, DirectoryStore, Reader, create, erase, expected, fill, rows, send, settings, wait_tiered
 from support.transactional import Producer, visible
 from support.wire import eventually
 
@@ -67,6 +67,7 @@ def test_a_cluster_comes_back_twice_and_adopts_its_objects():
             restore(node, "--cluster", "--adopt")
             assert reader.values("t", 7, end) == expected(7, end) and committed(node, "behind")["t", 0] == 50
             node.mq("topic", "delete", "t", "--yes")
+            erase(node, "t")
             assert eventually(lambda: not store.files("*.log") and not store.files("*.meta"), WITHIN), store.files()
 
 
@@ -89,6 +90,7 @@ def test_a_restore_without_adoption_changes_no_old_object():
             wait_tiered(node, "copy")
             node.mq("tier", "gc", "--yes")
             node.mq("topic", "delete", "copy", "--yes")
+            erase(node, "copy")
             assert eventually(lambda: store.files("*.log") == [path for path in before if path.suffix == ".log"], WITHIN)
         assert all(path.read_bytes() == data for path, data in before.items())
         with Node(*store.arguments) as node:
@@ -267,6 +269,7 @@ def test_a_restore_is_finished_and_adopted_later():
             assert "restored as renamed" in restore(node, "--cluster", "--adopt") and len(topics(node)) == 4
             assert committed(node, "g") == {("t", 0): end, ("renamed", 1): 4}
             node.mq("topic", "delete", "t", "renamed", "wide", "--yes")
+            erase(node, "t", "renamed", "wide")
             assert eventually(lambda: not store.files("*.log"), WITHIN), (store.files(), node.log())
             assert eventually(lambda: node.mq("tier", "restore", "--cluster", "--yes", check=False).returncode == 0, WITHIN, 0.5)
             assert len(topics(node)) == 1
@@ -303,6 +306,7 @@ def test_a_later_adoption_reaches_every_leader():
             assert len({row["leader"] for row in cluster.describe("t").values()}) > 1
             restore(cluster[1], "t", "--adopt")
             cluster.mq("topic", "delete", "t", "--yes")
+            erase(cluster, "t")
             assert eventually(lambda: not store.files("*.log"), WITHIN), cluster.logs()
 
 

@@ -13,7 +13,7 @@ from support.node import MQ, Node
 from support.quorum import Quorum
 from support.s3 import CUT, SLOW_DOWN, Bucket, Response, error
 from support.tier_s3 import EARLIEST, EARLIEST_LOCAL, LATEST, TIERED, digest, flags, has_stored, is_only_remote, offset
-from support.tiered import STORAGE_ERROR, send
+from support.tiered import STORAGE_ERROR, erase, send
 from support.wire import eventually
 
 
@@ -199,6 +199,7 @@ def test_failed_uploads_leave_no_copies_and_a_full_store_can_be_emptied():
         assert eventually(lambda: metric(node, "mq_tier_upload_errors") >= 6 and len(records_stored()) <= 2, 60, 0.2), records_stored()
         refuse("/")
         node.mq("topic", "delete", "t", "--yes")
+        erase(node, "t")
         assert eventually(lambda: not records_stored(), 60, 0.2), node.log()
 
 
@@ -354,6 +355,7 @@ def test_two_clusters_on_one_prefix_leave_each_other_alone():
             refusal = third.mq("tier", "restore", "--cluster", "--yes", check=False)
             assert refusal.returncode == 2 and bucket.url in refusal.stderr and "--from" in refusal.stderr, refusal
         first.mq("topic", "delete", "t", "--yes")
+        erase(first, "t")
         assert eventually(lambda: len({key.split("/")[0] for key in bucket.keys() if "/data/" in key}) == 1, 60, 0.2), bucket.keys()
         first.mq("tier", "gc", "--yes")
         assert second.mq("consume", "t", "-e").stdout == second_text

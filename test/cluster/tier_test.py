@@ -57,7 +57,7 @@ def test_nothing_local_is_deleted_while_the_store_is_away():
 
 
 def test_retention_and_deletions_leave_no_objects():
-    with Store() as store, Node(*store.arguments) as node:
+    with Store() as store, Node(*store.arguments, "--set", "log.restore.window.ms=0") as node:
         create(node)
         fill(node, 0, 400)
         wait_local_base(node, 350)

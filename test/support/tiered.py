@@ -67,6 +67,12 @@ def create(node, topic, partitions=1, **configs):
         assert client.create_topic(topic, partitions, **configs) == 0, node.log()
 
 
+def erase(node, *topics):
+    """Makes the deletions of these topics, or from them, final."""
+    for topic in topics:
+        node.mq("topic", "erase-deleted", topic, "--yes")
+
+
 def send(node, topic, data, partition=0):
     """Repeats what a client would repeat. Returns the base offset."""
     def attempt():

@@ -367,6 +367,7 @@ constexpr Route kRestoreRoutes[] = {
      .admit = needsAccess<Operation::alter>,
      .arguments = kRestoreArguments,
      .result = kRestoreResult,
+     .awaitsTransfers = true,
      .isOnKafkaPort = true,
      .handle = postRestore},
 };

@@ -13,16 +13,15 @@
 namespace mq::cli {
 namespace {
 
-constexpr std::chrono::seconds kRouteTimeout{35};
-
-ClientOptions checkedRouteOptions(const Arguments& arguments, std::string_view ifUnsupported) {
+ClientOptions checkedRouteOptions(const Arguments& arguments, std::string_view ifUnsupported,
+                                  std::chrono::seconds timeout) {
   ClientOptions options = clientOptions(arguments);
   Client quick(options);  // reports an unreachable broker within the usual timeout
   const auto versions = quick.call(wire::ApiVersionsRequest{.clientSoftwareName = "mq", .clientSoftwareVersion = "1"});
   const bool isSupported = std::ranges::any_of(
       versions.supportedFeatures, [](const auto& feature) { return feature.name == metadata::kClusterVersion; });
   if (!isSupported) fail(exitFailed, "{} {}", quick.where(), ifUnsupported);
-  if (!arguments.has("request-timeout")) options.timeout = kRouteTimeout;
+  if (!arguments.has("request-timeout")) options.timeout = timeout;
   return options;
 }
 
@@ -62,8 +61,9 @@ OutputJson tryAccessChange(Client& client, std::string route, OutputJson argumen
   return OutputJson::object();
 }
 
-RouteClient::RouteClient(const Arguments& arguments, std::string section, std::string_view ifUnsupported)
-    : section_(std::move(section)), client_(checkedRouteOptions(arguments, ifUnsupported)) {}
+RouteClient::RouteClient(const Arguments& arguments, std::string section, std::string_view ifUnsupported,
+                         std::chrono::seconds timeout)
+    : section_(std::move(section)), client_(checkedRouteOptions(arguments, ifUnsupported, timeout)) {}
 
 OutputJson RouteClient::call(std::string_view verb, const OutputJson& arguments) {
   Result<OutputJson> result = tryRoute(client_, fmt::format("{}.{}", section_, verb), arguments);

@@ -22,7 +22,8 @@ OutputJson tryAccessChange(Client& client, std::string route, OutputJson argumen
 class RouteClient {
  public:
   // `ifUnsupported` follows the broker's address in the error for Apache Kafka.
-  RouteClient(const Arguments& arguments, std::string section, std::string_view ifUnsupported);
+  RouteClient(const Arguments& arguments, std::string section, std::string_view ifUnsupported,
+              std::chrono::seconds timeout = std::chrono::seconds(35));
 
   Client& client() { return client_; }
   OutputJson call(std::string_view verb, const OutputJson& arguments);         // the route SECTION.VERB

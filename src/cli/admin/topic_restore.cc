@@ -17,12 +17,13 @@ namespace mq::cli {
 namespace {
 
 constexpr size_t kRestoreNotesMax = 10;
+constexpr std::chrono::seconds kRestoreTimeout{90};  // a broker may have to recover the logs of a deleted topic
 
 class DeletedClient : public RouteClient {
  public:
   explicit DeletedClient(const Arguments& arguments)
       : RouteClient(arguments, "deleted",
-                    "keeps nothing that was deleted: it is Apache Kafka or another kind of broker") {
+                    "keeps nothing that was deleted: it is Apache Kafka or another kind of broker", kRestoreTimeout) {
     const OutputJson probe = {{"contains", " "}};  // no topic matches, so no other broker is asked
     if (tryRoute(client(), "deleted.list", probe).errorCode() == Error::invalidRequest)
       fail(exitFailed, "{} keeps nothing that was deleted: it runs an older release of mq", client().where());
