@@ -3,7 +3,7 @@ broker_lib = static_library('broker', custom_target(kwargs: joined, input: files
     'advertised_host.cc', 'conditions.cc', 'gauges.cc', 'incarnation_file.cc', 'kept_logs.cc', 'link_status.cc', 'neighbours.cc', 'node.cc', 'options.cc', 'registration.cc', 'replica_logs.cc', 'rollback_guard.cc',
     'watchdog.cc', 'cluster_contact.cc', 'hand_over.cc', 'module_apply.cc', 'module_link_sync.cc',
     'modules.cc', 'module_coordinator.cc', 'module_kafka.cc', 'module_link.cc', 'module_metadata.cc', 'module_replication.cc', 'module_share.cc',
-    'module_storage.cc', 'module_tier.cc', 'tier_copies.cc', 'module_tls.cc', 'module_logins.cc', 'disk_reports.cc', 'disk_space.cc', 'first_admin.cc', 'plugin_status.cc')),
+    'module_storage.cc', 'module_tier.cc', 'tier_copies.cc', 'module_tls.cc', 'module_logins.cc', 'disk_reports.cc', 'disk_space.cc', 'kept_space.cc', 'first_admin.cc', 'plugin_status.cc')),
   override_options: cold_options, include_directories: src_inc,
   dependencies: [broker_uses, declarations_dep])
 broker_without_api_dep = declare_dependency(link_with: broker_lib, include_directories: src_inc,

@@ -11,6 +11,7 @@
 #include "broker/options.h"
 #include "broker/registration.h"
 #include "broker/replica_logs.h"
+#include "controller/keeping.h"
 #include "kafka/listener.h"
 #include "kafka/plain_batches.h"
 #include "kafka/server.h"
@@ -216,6 +217,7 @@ class KafkaModule final : public Module {
     registration.id = node_.id;
     registration.clusterId = node_.directory().clusterId();
     registration.incarnation = node_.incarnation;
+    registration.retention = controller::fileRetentionOf(node_.settings.topicDefaults);
     if (!node_.settings.rack.empty()) registration.rack = node_.settings.rack;
     describeDisks(registration);
     for (const kafka::ListenerOptions& listener : listeners_) {

@@ -71,6 +71,10 @@ struct ShardReplication {
       shown.throttledSent.value = partitions.throttles().leader.spent();
       shown.throttledFetched.value = partitions.throttles().follower.spent();
     });
+    base.gauges.add([this, &logs = *node.logs[shard.index()]](auto&, MetricsByDirectory& directories) {
+      for (const auto& [disk, bytes] : partitions.hiddenBytes())
+        directories[logs.pathOf(disk)].kept.value += gaugeValue(bytes);
+    });
   }
 
   peer::ReplicationLinks links;

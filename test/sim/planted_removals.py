@@ -14,7 +14,7 @@ PARTITION, FOLLOWER, TIER = (f"src/replica/{name}.cc" for name in ("partition", 
 FAULTS = {
     "a compaction outlives its settings": (PARTITION, "if (log_) log_->cancelCompaction();", ""),
     "a compaction of the store outlives its settings": (PARTITION, "removals_.notify();", ""),
-    "a follower applies retention": (PARTITION, "if (!decides) limits.ms = limits.bytes = -1;", ""),
+    "a follower applies retention": (PARTITION, "    limits.ms = limits.bytes = -1;\n", ""),
     "a follower compacts further than its leader": (PARTITION, "decides ? storage::CompactionLimit{} : leaderCompacted_", "{}"),
     "a follower's tombstones expire first": ("src/storage/log_clean.cc", "std::min(plan.expiresBelow, limit_.tombstonesFrom)", "plan.expiresBelow"),
     "retention waits for full followers": ("src/storage/log_start.cc", "stall_->lasts = now - stall_->since >= kStalledAfter;", "stall_->lasts = false && now - stall_->since >= kStalledAfter;"),

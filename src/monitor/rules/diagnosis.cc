@@ -398,9 +398,7 @@ class Doctor {
   // Only an operator's own choice leaves the other features below their highest level.
   void features() {
     constexpr std::pair<const char*, const char*> kRaisedAfterUpgrades[] = {
-        {"cluster.version",
-         "protection against restored disks, cluster-wide safety settings, security, tiering, several disks, links, "
-         "and what a link leaves to this cluster"},
+        {"cluster.version", "whether deleted topics and records can be restored"},
         {"share.version", "share groups and their dead letters"},
         {"streams.version", "streams groups"}};
     std::vector<std::string> items;

@@ -63,9 +63,11 @@ void copyTopics(const metadata::Image& image, MetadataCopy& copy) {
         .settings = copySettings(metadata::ResourceType::topic, *image.topicConfigs(name), copy)};
     for (int32_t index = 0; index < topic->partitionCount(); ++index) {
       const metadata::TierHead& head = *image.tierHead({topic->id, index});
+      const metadata::HiddenRef hidden = image.hidden({topic->id, index});
+      const bool hidesTiered = hidden && config::resolveTopic({}, *image.topicConfigs(name)).remoteStorage;
       copied.partitions.push_back({.leaderEpoch = topic->partition(index)->leaderEpoch.value(),
                                    .sequence = head.sequence,
-                                   .start = head.start.value(),
+                                   .start = (hidesTiered ? std::max(head.start, hidden->start) : head.start).value(),
                                    .end = head.end.value()});
     }
     copy.topics.push_back(std::move(copied));

@@ -6,7 +6,7 @@ mq_sim_sources = files(
   'last_epoch.cc', 'main.cc', 'many_seeds.cc', 'old_age.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
   'safety_settings.cc', 'scarcity.cc', 'sim_store.cc', 'table.cc', 'tier_episodes.cc', 'tiering.cc', 'transactions.cc',
   'link_owners.cc', 'links.cc', 'restores.cc', 'twin_tables.cc', 'twins.cc', 'workload.cc', 'ledger.cc', 'recoveries.cc',
-  'keyed_writer.cc', 'removals.cc', 'racks.cc')
+  'hiding.cc', 'kept_topics.cc', 'keyed_writer.cc', 'removals.cc', 'racks.cc')
 # A run spends much of its time in the allocator. The other tests keep glibc's, in which Meson poisons freed memory.
 sim_allocator = get_option('b_sanitize') == 'none' ? cpp.find_library('mimalloc', required: false) : []
 mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_sources),
@@ -19,6 +19,8 @@ test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, prio
 test('sim scrub of a closed log', mq_sim, args: ['2031722951'], suite: 'sim', timeout: 120)
 test('sim missed recall', mq_sim, args: ['1001544464'], suite: 'sim', timeout: 120)  # with uncommitted records
 test('sim fsync after a power loss', mq_sim, args: ['317269155'], suite: 'sim', timeout: 120)
+test('sim hiding', mq_sim, args: ['--hiding', '--jobs', '1', '--runs', '24'], suite: 'sim', timeout: 900)
+test('sim kept topics', mq_sim, args: ['--kept', '--jobs', '1', '--runs', '40'], suite: 'sim', timeout: 900)
 test('sim links', mq_sim, args: ['--links', '--jobs', '1', '--runs', '15'], suite: 'sim', timeout: 900)
 test('sim interrupted first copy', mq_sim, args: ['--links', '1198824199'], suite: 'sim')  # of a compacted topic
 test('sim hidden divergence', mq_sim, args: ['--links', '1970232541'], suite: 'sim')  # below the source's log start

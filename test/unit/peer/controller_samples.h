@@ -137,6 +137,22 @@ class ControllerSamples {
             .validateOnly = flag(),
             .items = {{{metadata::LinkItem::Kind::group, "g"}, {{true, 0.5, {{{"t", 1}, Offset(2)}}}}, true}},
             .access = {.createAcls = {{.name = "t", .principal = "User:ann"}}}};
+      case 21:
+        return AlterHiddenRequest{node(),
+                                  some<AlterHiddenRequest::Partition>([&] {
+                                    return AlterHiddenRequest::Partition{idPartition(),
+                                                                         LeaderEpoch(3),
+                                                                         small(),
+                                                                         Offset(90),
+                                                                         Offset(10),
+                                                                         Offset(80),
+                                                                         metadata::HidingStep::Cause::retention,
+                                                                         flag(),
+                                                                         Offset(5)};
+                                  }),
+                                  {{idPartition(), Offset(number())}}};
+      case 22: return RestoreRecordsRequest{id(), {{small(), Offset(number())}}};
+      case 23: return EraseRecordsRequest{id()};
       case 17:
         return AlterTierRequest{node(), some<AlterTierRequest::Partition>([&] {
                                   return AlterTierRequest::Partition{idPartition(), LeaderEpoch(3), head(), flag()};

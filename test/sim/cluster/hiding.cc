@@ -1,0 +1,445 @@
+#include "hiding.h"
+
+#include "fleet.h"
+#include "keyed_writer.h"
+#include "run_to_end.h"
+#include "sim_store.h"
+#include "wire/alter_partition_reassignments_request.h"
+#include "wire/alter_partition_reassignments_response.h"
+#include "wire/create_topics_request.h"
+#include "wire/create_topics_response.h"
+#include "wire/delete_records_request.h"
+#include "wire/delete_records_response.h"
+#include "wire/elect_leaders_request.h"
+#include "wire/elect_leaders_response.h"
+#include "wire/explain_request.h"
+#include "wire/explain_response.h"
+#include "wire/fetch_request.h"
+#include "wire/fetch_response.h"
+#include "wire/incremental_alter_configs_request.h"
+#include "wire/incremental_alter_configs_response.h"
+
+namespace mq::sim {
+namespace {
+
+// Node 1 is the controller and the coordinator. Two of the nodes 2, 3 and 4 have the partition.
+class HidingRun {
+ public:
+  explicit HidingRun(const RunOptions& options)
+      : world({.seed = options.seed}),
+        random_(~options.seed),
+        isTiered_(options.seed % 3 == 0),
+        store_(world, random_.fork(), marks) {
+    if (options.trace) world.trace().setSink(options.trace);
+    fleet_.pluginsOf = [this](const Broker& broker) { return store_.pluginsFor(broker.node.id()); };
+    for (uint32_t id = 1; id <= 4; ++id) {
+      Broker& broker = *fleet_.brokers.emplace_back(std::make_unique<Broker>(Broker{.node = world.addNode()}));
+      broker.input.flags = {{"node.id", std::to_string(id), "sim"},
+                            {"controllers", fmt::format("1@{}:9093", SimNetwork::hostName(1)), "sim"},
+                            {"roles", id == 1 ? "broker,controller" : "broker", "sim"},
+                            {"listeners", broker.node.host() + ":9092", "sim"},
+                            {"log.retention.check.interval.ms", random_.chance(1, 2) ? "200" : "3000", "sim"},
+                            {"remote.log.manager.task.interval.ms", "200", "sim"},
+                            {"remote.log.storage.url", SimStore::kUrl, "sim"},
+                            {"auto.leader.rebalance.enable", "false", "sim"},
+                            {"disk.reserve.bytes", "0", "sim"},
+                            {"log.journal.bytes", "65536", "sim"}};
+    }
+  }
+
+  kj::Promise<void> run() {
+    SimNode& operatorHost = world.addNode();
+    operatorHost.start(1, [this](Shard& shard) -> kj::Promise<void> { return operate(shard); });
+    return operatorHost.ended();
+  }
+
+  SimWorld world;
+  Marks marks;
+
+ private:
+  static constexpr const char* kTopic = "hiding";
+  static constexpr int64_t kSegmentBytes = 2000;
+
+  struct Moment {  // just before a deletion
+    WallMs time;
+    int64_t start;
+  };
+
+  TopicIdPartition id(std::string_view topic = kTopic) const { return {fleet_.metadata.latest().topic(topic)->id, 0}; }
+  const metadata::Partition& assignment() const { return *fleet_.metadata.latest().partition(id()); }
+  metadata::HiddenRef hidden() const { return fleet_.metadata.latest().hidden(id()); }
+  Broker& brokerOf(NodeId node) { return *fleet_.brokers.at(static_cast<size_t>(node.value()) - 1); }
+  NodeId follower() const { return assignment().replicas[assignment().replicas[0] == assignment().leader]; }
+
+  // --- requests
+
+  Co<void> await(const char* check, const char* what, std::function<bool()> holds) {
+    const Instant limit = world.now() + kAnsweredWithin;
+    while (!holds()) {
+      if (world.now() > limit) violated("{}: expected {}", check, what);
+      co_await world.sleep(50ms);
+    }
+  }
+
+  Co<void> healAll() {
+    const bool isSettled = co_await fleet_.settle();
+    if (!isSettled) violated("in-sync-again: the replicas of {} are not in sync", kTopic);
+  }
+
+  Co<void> createTopic(std::string name, std::vector<int32_t> replicas, metadata::Configs configs) {
+    wire::CreateTopicsRequest request{
+        .topics = {{.name = std::move(name), .numPartitions = -1, .replicationFactor = -1}}};
+    request.topics[0].assignments.push_back({.brokerIds = std::move(replicas)});
+    configs.insert({{"internal.segment.bytes", std::to_string(kSegmentBytes)},
+                    {"compression.type", "producer"},
+                    {"min.insync.replicas", "1"}});
+    for (const auto& [key, value] : configs) request.topics[0].configs.push_back({key, value});
+    co_await insist(*shard_, *client_, request, 7);
+    co_await healAll();
+  }
+
+  // A name that begins with "log." is set for all brokers.
+  Co<void> configure(std::string name, std::string value) {
+    const bool isOfBrokers = name.starts_with("log.");
+    wire::IncrementalAlterConfigsRequest request;
+    auto& resource = request.resources.emplace_back();
+    resource.resourceType =
+        std::to_underlying(isOfBrokers ? metadata::ResourceType::broker : metadata::ResourceType::topic);
+    resource.resourceName = isOfBrokers ? "" : kTopic;
+    resource.configs.push_back({.name = std::move(name), .value = std::move(value)});
+    const Error error = (co_await insist(*shard_, *client_, request, 1)).message.responses.at(0).errorCode;
+    if (error != Error::none) unexpected("IncrementalAlterConfigs", error);
+  }
+
+  Co<void> place(NodeId first, NodeId second) {
+    wire::AlterPartitionReassignmentsRequest request;
+    request.topics.push_back(
+        {.name = kTopic, .partitions = {{.replicas = std::vector{first.value(), second.value()}}}});
+    co_await insist(*shard_, *client_, request, 0);
+    co_await await("in-sync-again", "the end of a move",
+                   [&] { return assignment().replicas == std::vector{first, second}; });
+  }
+
+  Co<void> makeLeader(NodeId node, bool isUnclean) {
+    wire::ElectLeadersRequest request{.electionType = static_cast<int8_t>(isUnclean), .timeoutMs = 5000};
+    request.topicPartitions.emplace().push_back({.topic = kTopic, .partitions = {0}});
+    for (const Instant limit = world.now() + kAnsweredWithin; assignment().leader != node;
+         co_await world.sleep(250ms)) {
+      if (world.now() > limit) violated("in-sync-again: node {} is not elected", node);
+      co_await insist(*shard_, *client_, request, 2);
+    }
+  }
+
+  // As `mq topic restore` and `mq topic erase-deleted` ask. Returns the refusal.
+  Co<Result<void>> callRoute(std::string route, std::string moreArguments) {
+    const std::string arguments = fmt::format(R"({{"topic":"{}"{}}})", kTopic, moreArguments);
+    KafkaClient client(*shard_, {fleet_.anyBroker().node.host(), 9092});
+    const auto reply =
+        co_await client.call(wire::ExplainRequest{.subject = std::move(route), .arguments = asBytes(arguments)}, 0);
+    if (reply.message.errorCode == Error::none) co_return Result<void>();
+    co_return Failure(reply.message.errorCode, reply.message.errorMessage.value_or(""));
+  }
+
+  Co<void> noteMoment() {
+    co_await world.sleep(5ms);
+    moments_.push_back({shard_->wallNow(), start_});
+    co_await world.sleep(5ms);
+  }
+
+  Co<void> deleteBelow(int64_t offset) {
+    wire::DeleteRecordsRequest request{.topics = {{.name = kTopic, .partitions = {{.offset = offset}}}},
+                                       .timeoutMs = 20'000};
+    start_ = std::max(start_, offset);
+    const auto reply = co_await insist(*shard_, *client_, request, 2);
+    if (const int64_t told = reply.message.topics.at(0).partitions.at(0).lowWatermark; told != start_)
+      violated("start-kept: a trim to {} reports the start {}", start_, told);
+  }
+
+  // --- checks
+
+  Co<void> checkReplicaHides(NodeId node) {
+    if (start_ == 0 || std::ranges::count(assignment().isr, node) == 0 || !brokerOf(node).isServing()) co_return;
+    const auto below = static_cast<int64_t>(random_.chance(1, 2) ? start_ - 1 : random_.below(start_));
+    wire::FetchRequest request{.replicaId = -2, .maxWaitMs = 500, .minBytes = 1, .maxBytes = 10'000};
+    request.topics.push_back({.topic = kTopic, .partitions = {{.fetchOffset = below, .partitionMaxBytes = 10'000}}});
+    KafkaClient client(*shard_, {brokerOf(node).node.host(), 9092});
+    const auto reply = co_await client.call(std::move(request), 12);
+    const auto& served = reply.message.responses.at(0).partitions.at(0).records;
+    if (served && !served->view().empty())
+      violated("hidden-unread: node {} serves offset {}, and the start is {}", node, below, start_);
+  }
+
+  Co<void> checkRecords(const char* check) {
+    co_await healAll();
+    for (const NodeId node : std::vector(assignment().replicas)) co_await checkReplicaHides(node);
+    const int64_t earliest = co_await reader_->offsetAt(kTopic, -2);
+    if (earliest != start_) violated("{}: the start is {} instead of {}", check, earliest, start_);
+    for (const int64_t timestamp : {0, -3}) {
+      const int64_t found = co_await reader_->offsetAt(kTopic, timestamp);
+      if (found >= 0 && found < start_)
+        violated("hidden-unread: a search by time finds offset {} below {}", found, start_);
+    }
+    const TwinTables::Values values = co_await reader_->read(kTopic);
+    if (values != writer_->valuesFrom(start_)) violated("{}: the records from offset {} on differ", check, start_);
+  }
+
+  // Whether a replica has a file, renamed for its deletion or not, with only records below the offset.
+  bool hasSegmentBelow(int64_t offset) {
+    return std::ranges::any_of(assignment().replicas, [&](NodeId node) {
+      const auto files = brokerOf(node).node.disk().mount(std::make_shared<bool>(false), 0);
+      const std::vector<DirectoryEntry> entries = files->list(fmt::format("/data/{}-0", kTopic));
+      return std::ranges::count_if(entries, [&](const DirectoryEntry& entry) {
+               const bool isLog = entry.name.ends_with(".log") || (!isTiered_ && entry.name.ends_with(".log.deleted"));
+               return isLog && std::stoll(entry.name) <= offset;
+             }) > 1;
+    });
+  }
+
+  Co<void> checkRemoved(int64_t offset) {
+    gone_ = std::max(gone_, offset);
+    co_await await("erased-gone", "no segment below the start", [&] { return !hasSegmentBelow(offset); });
+    if (isTiered_)
+      co_await await("erased-gone", "no tiered record below the start",
+                     [&] { return fleet_.metadata.latest().tierHead(id())->start.value() >= offset; });
+  }
+
+  // --- what the operator does, and what happens to the brokers
+
+  int64_t anyOffset() { return static_cast<int64_t>(random_.between(start_, std::max(start_, writer_->end()))); }
+
+  Co<void> write() {
+    co_await writer_->churn(random_.between(1, 12));
+    co_await writer_->pad(random_.between(1, 20));
+  }
+
+  Co<void> trim() {
+    co_await noteMoment();
+    co_await deleteBelow(random_.chance(1, 4) ? writer_->end() : anyOffset());
+  }
+
+  Co<void> trimOpenTransaction() {
+    co_await writer_->transact("open");
+    co_await writer_->pad(random_.between(1, 12));
+    co_await trim();
+    co_await writer_->transact("still-open");
+    co_await writer_->endTransaction(random_.chance(1, 2));
+  }
+
+  Co<void> trimWithStaleFollower() {
+    const NodeId stale = follower();
+    world.network().cut(1, brokerOf(stale).node.id());
+    co_await trim();
+    co_await checkReplicaHides(stale);
+  }
+
+  Co<void> trimDuringCrash() {
+    Broker& victim = brokerOf(random_.chance(2, 3) ? assignment().leader : follower());
+    kj::Promise<void> trimmed = kj::Promise<void>(trim()).eagerlyEvaluate(nullptr);
+    co_await fleet_.sleepMs(10, 120);
+    fleet_.takeDown(victim, random_.chance(1, 2));
+    co_await world.sleep(fleet_.downTime());
+    fleet_.start(victim);
+    co_await trimmed;
+  }
+
+  // A leader that loses its office before the controller is back cannot report the trim. So an earlier time may be
+  // restored without that loss being named.
+  Co<void> trimWithoutController() {
+    if (isTiered_) co_return;  // that has always needed the controller
+    const int64_t before = start_;
+    fleet_.takeDown(*fleet_.brokers[0], false);
+    co_await trim();
+    if (start_ > before) gone_ = start_;
+    fleet_.start(*fleet_.brokers[0]);
+    co_await healAll();
+    co_await world.sleep(5s);
+    if (start_ > before && (!hidden() || hidden()->start.value() < start_)) moments_.clear();
+  }
+
+  Co<void> lowerRetention() {
+    const bool isByTime = random_.chance(2, 3);
+    const char* name = isByTime ? "retention.ms" : "log.retention.bytes";
+    co_await writer_->pad(30);
+    co_await noteMoment();
+    co_await configure(name, isByTime ? "1" : std::to_string(kSegmentBytes));
+    co_await await("start-kept", "that retention moves the start",
+                   [&] { return hidden() && hidden()->start.value() > start_; });
+    if (random_.chance(1, 3)) co_await crash();
+    co_await configure(name, "-1");
+    co_await healAll();
+    co_await world.sleep(2s);  // for a proposal that is under way
+    start_ = hidden()->start.value();
+  }
+
+  Co<void> restore() {
+    if (moments_.empty()) co_return;
+    const size_t index = random_.below(moments_.size());
+    const Moment moment = moments_[index];
+    if (moment.start >= start_) co_return;
+    const std::string since = fmt::format(R"(,"since_ms":{})", moment.time.value());
+    const Result<void> restored = co_await callRoute("deleted.restore", since);
+    if (moment.start < gone_) {
+      if (restored) violated("loss-named: a restore to {} succeeds without the offsets below {}", moment.start, gone_);
+      ++marks["restore-refused"];
+      const Result<void> partial = co_await callRoute("deleted.restore", since + R"(,"partial":true)");
+      if (partial.has_value() != (gone_ < start_))
+        violated("erased-gone: the offsets [{}, {}) are kept, and a partial restore says: {}", gone_, start_,
+                 partial ? "done" : partial.failure().message);
+      start_ = std::min(start_, gone_);
+      std::erase_if(moments_, [this](const Moment& later) { return later.start >= start_; });
+      co_return co_await checkRecords("erased-gone");
+    }
+    if (!restored) violated("restore-complete: to offset {}: {}", moment.start, restored.failure().message);
+    ++marks["restored"];
+    start_ = moment.start;
+    moments_.resize(index);
+    co_await checkRecords("restore-complete");
+  }
+
+  Co<void> erase() {
+    if (const Result<void> erased = co_await callRoute("deleted.erase", ""); !erased)
+      violated("erased-gone: {}", erased.failure().message);
+    co_await checkRemoved(start_);
+  }
+
+  Co<void> endWindow() {
+    co_await configure("log.restore.window.ms", "3000");
+    co_await await("erased-gone", "that the metadata forgets the hidden records",
+                   [&] { return !hidden() && fleet_.metadata.latest().formerRetentions().empty(); });
+    co_await checkRemoved(start_);
+    co_await configure("log.restore.window.ms", "86400000");
+    moments_.clear();
+  }
+
+  // Another program takes so much of a follower's disk that it is between its floor and twice that.
+  Co<void> needSpace() {
+    if (isTiered_) co_return;  // its local copies go without a loss
+    co_await write();
+    co_await noteMoment();
+    co_await deleteBelow(co_await reader_->offsetAt(kTopic, -1));
+    SimDisk& disk = brokerOf(follower()).node.disk();
+    const auto files = disk.mount(std::make_shared<bool>(false), 0);
+    files->open("/other", OpenMode::create)->truncate(20'000'000);
+    disk.setCapacity(disk.used() / 92 * 100);
+    co_await checkRemoved(start_);
+    files->remove("/other");
+    co_await world.sleep(3s);
+  }
+
+  Co<void> crash() {
+    Broker& victim = fleet_.anyBroker();
+    fleet_.takeDown(victim, random_.chance(1, 2));
+    co_await world.sleep(fleet_.downTime());
+    co_await healAll();
+  }
+
+  Co<void> moveReplica() {
+    const NodeId staying = assignment().replicas[random_.below(2)];
+    const NodeId next(2 + 3 + 4 - assignment().replicas[0].value() - assignment().replicas[1].value());
+    co_await place(next, staying);
+    co_await makeLeader(next, false);
+  }
+
+  // The new leader gives hidden offsets to new records, perhaps after their removal was ordered.
+  Co<void> electUncleanly() {
+    if (isTiered_) co_return;  // the store has the records that the new leader lacks
+    const NodeId loser = assignment().leader, winner = follower();
+    const int64_t common = co_await reader_->offsetAt(kTopic, -1);
+    co_await fleet_.stop(brokerOf(winner));
+    co_await writer_->pad(random_.between(3, 30));
+    co_await noteMoment();
+    co_await deleteBelow(writer_->end());
+    if (random_.chance(1, 2)) {
+      std::ignore = co_await callRoute("deleted.erase", "");  // it names the silent broker
+      gone_ = common;
+    }
+    co_await fleet_.stop(brokerOf(loser));
+    fleet_.start(brokerOf(winner));
+    co_await makeLeader(winner, true);
+    writer_->loseFrom(common);
+    start_ = common;
+    co_await writer_->pad(random_.between(1, 40));
+  }
+
+  Co<void> checkOrdinaryRetention() {
+    metadata::Configs configs{{"retention.ms", "2000"}, {"remote.storage.enable", isTiered_ ? "true" : "false"}};
+    co_await createTopic("ordinary", {2, 3}, std::move(configs));
+    KeyedWriter writer(*shard_, *client_, random_.fork(), "ordinary");
+    co_await writer.pad(25);
+    const Instant limit = world.now() + kAnsweredWithin;
+    for (int64_t start = 0; start < writer.end(); start = co_await reader_->offsetAt("ordinary", -2)) {
+      if (world.now() > limit) violated("nothing-kept: expired records stay");
+      co_await world.sleep(200ms);
+    }
+    co_await healAll();
+    if (fleet_.metadata.latest().hidden(id("ordinary"))) violated("nothing-kept: ordinary retention hides records");
+  }
+
+  struct Action {
+    const char* name;
+    Co<void> (HidingRun::*play)();
+  };
+  static constexpr Action kDeletions[] = {{"trim", &HidingRun::trim},
+                                          {"trim-open", &HidingRun::trimOpenTransaction},
+                                          {"trim-stale", &HidingRun::trimWithStaleFollower},
+                                          {"trim-crash", &HidingRun::trimDuringCrash},
+                                          {"lowered", &HidingRun::lowerRetention}};
+  static constexpr Action kTroubles[] = {{"crash", &HidingRun::crash},
+                                         {"move", &HidingRun::moveReplica},
+                                         {"unclean", &HidingRun::electUncleanly},
+                                         {"no-controller", &HidingRun::trimWithoutController},
+                                         {"erase", &HidingRun::erase},
+                                         {"window", &HidingRun::endWindow},
+                                         {"space", &HidingRun::needSpace}};
+
+  Co<void> play(std::span<const Action> choices) {
+    const Action& action = choices[random_.below(choices.size())];
+    world.tell("action {} at the start {}", action.name, start_);
+    ++marks[action.name];
+    co_await (this->*action.play)();
+    co_await checkRecords("start-kept");
+  }
+
+  Co<void> operate(Shard& shard) {
+    ClusterClient client(shard, {{fleet_.brokers[0]->node.host(), 9092}, {fleet_.brokers[1]->node.host(), 9092}});
+    KeyedWriter writer(shard, client, random_.fork(), kTopic);
+    TwinTables reader(shard, client, random_.fork());
+    shard_ = &shard;
+    client_ = &client;
+    writer_ = &writer;
+    reader_ = &reader;
+    co_await healAll();
+    co_await createTopic("__transaction_state", {1}, {{"cleanup.policy", "compact"}});
+    metadata::Configs configs{{"remote.storage.enable", isTiered_ ? "true" : "false"}};
+    co_await createTopic(kTopic, {2, 3}, std::move(configs));
+    for (int round = 0; round < 8; ++round) {
+      co_await write();
+      co_await play(kDeletions);
+      if (random_.chance(2, 3)) co_await play(kTroubles);
+      if (random_.chance(1, 2)) co_await restore();
+    }
+    co_await restore();
+    co_await checkOrdinaryRetention();
+    for (const std::string& violation : {store_.violation, fleet_.metadata.violation})
+      if (!violation.empty()) violated("{}", violation);
+  }
+
+  Prng random_;
+  const bool isTiered_;
+  SimStore store_;
+  Fleet fleet_{world, random_, marks};
+  Shard* shard_ = nullptr;
+  ClusterClient* client_ = nullptr;
+  KeyedWriter* writer_ = nullptr;
+  TwinTables* reader_ = nullptr;
+
+  int64_t start_ = 0;  // as clients must see it
+  int64_t gone_ = 0;   // no restore returns the records below it
+  std::vector<Moment> moments_;
+};
+
+}  // namespace
+
+RunResult runHiding(const RunOptions& options) { return runToEnd<HidingRun>(options); }
+
+}  // namespace mq::sim

@@ -1,0 +1,28 @@
+#!/usr/bin/env python3
+"""Takes out the rules for the hidden records of live topics, one at a time; `mq_sim --hiding` must notice.
+
+    test/sim/planted_hiding.py [--list] [--seeds 64] [--build build] [NAME...]        in a tree without changes
+"""
+import sys
+
+import planting
+
+HIDDEN, PLANNER = "src/replica/hidden_records.cc", "src/controller/planner_hidden.cc"
+
+FAULTS = {
+    "a stale follower serves hidden records": (HIDDEN, "std::max(committedEnd(), leadersEnd_)", "committedEnd()"),
+    "offsets stay hidden after an unclean election": (HIDDEN, "later == epochs.end() ? replica_.log_->end()", "later == epochs.end() || record_ ? Offset(INT64_MAX)"),
+    "the present retention removes": (HIDDEN, "former != nullptr ? std::optional", "former != nullptr && isRemoving_ ? std::optional"),
+    "a leader removes what is kept": (HIDDEN, "record_->start : record_->removeBelow;", "record_->start : record_->start;"),
+    "removed segments wait for their delay": (HIDDEN, "record_ ? record_->start : Offset(0));", "Offset(0));"),
+    "a search by time finds hidden records": ("src/replica/partition_remote.cc", "tiered.first);", "Offset(0));"),
+    "an erasure removes nothing": (PLANNER, "raiseRemoval(next, next.start, HiddenRemoval::erased);", ""),
+    "a full disk keeps hidden records": (PLANNER, "raiseRemoval(next, eviction.below, HiddenRemoval::space);", ""),
+    "a restore conceals a loss": ("src/controller/keeping.cc", "return {wanted, available,", "return {available, available,"),
+    "a manifest drops hidden objects": ("src/tier/tiered_partition.cc", "dropBelow(next, partition_->storedStart());", "dropBelow(next, partition_->logStart());"),
+}
+
+TARGETS = ["test/sim/cluster/mq_sim"]
+
+if __name__ == "__main__":
+    sys.exit(planting.main(__doc__, FAULTS, TARGETS, 64, lambda directory, seeds: planting.broken_seeds(directory, "--hiding", seeds)))
