@@ -89,7 +89,7 @@ Co<bool> LogDirectory::State::keep(std::string directory, TopicIdPartition id, s
       co_await runRetrying(Pool::sync, [&files, from, to, parent, hasFiles] {
         makeDurably(files, parent);
         if (hasFiles) return files.rename(from, to);
-        files.open(to, OpenMode::create);  // if a crash takes it, a restore only asks for more than it needs to
+        files.open(to, OpenMode::create);
       });
     }
   } catch (const kj::Exception& reason) {
@@ -102,6 +102,7 @@ Co<bool> LogDirectory::State::keep(std::string directory, TopicIdPartition id, s
   }
   kept[id] = {.folder = folder, .hasFiles = hasFiles, .bytes = bytes};
   if (hasFiles) co_await syncKept();
+  hasUnsyncedKept |= !hasFiles;  // without that file a restore is only more cautious, so its sync can wait
   co_return true;
 }
 
@@ -110,6 +111,10 @@ kj::Promise<void> LogDirectory::State::syncKept() {
     files.syncDirectory(parent);
     files.syncDirectory(root);
   });
+}
+
+Co<void> LogDirectory::State::syncEmptyKept() try { co_await syncKept(); } catch (const kj::Exception& reason) {
+  if (!isNoSpace(reason)) fail("syncing " + path(kKeptDirectory), reason);
 }
 
 // The offsets are stored before the rename. A start that finds the folder still in kept/ drops them again.

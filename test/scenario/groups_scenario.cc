@@ -302,6 +302,7 @@ class GroupsWorld {
     if (verb == "crowd") return crowd(command);
     if (verb == "consumer") return describeConsumer(command.word(0));
     if (verb == "drop") return dropTopic(command.word(0));
+    if (verb == "keep" || verb == "revive" || verb == "erase") return changeKeptTopic(command, verb);
     if (verb == "join") return join(command);
     if (verb == "sync") return sync(command);
     if (verb == "beat") return beat(command);
@@ -369,6 +370,7 @@ class GroupsWorld {
   void addTopic(const Command& command);
   void grow(const std::string& name, int32_t partitions);
   void dropTopic(const std::string& name);
+  void changeKeptTopic(const Command& command, std::string_view verb);
 
   void join(Command& command) {
     wire::JoinGroupRequest asked;
@@ -799,6 +801,19 @@ void GroupsWorld::grow(const std::string& name, int32_t partitions) {
 
 void GroupsWorld::dropTopic(const std::string& name) {
   change(metadata::RemoveTopicRecord{.topicId = image_->topic(name)->id});
+  groups_->sweepSoon(now());
+}
+
+// "keep NAME" deletes a topic and keeps it. "revive NAME" restores the kept one under that name, and "erase" erases it.
+void GroupsWorld::changeKeptTopic(const Command& command, std::string_view verb) {
+  const metadata::TopicRef topic =
+      verb == "keep" ? image_->topic(command.word(0)) : image_->keptTopics().begin()->second->topic;
+  if (verb == "keep") change(metadata::KeptTopicRecord{.topicId = topic->id});
+  if (verb == "erase") change(metadata::RemoveTopicRecord{.topicId = topic->id});
+  if (verb == "revive") {
+    change(metadata::TopicRecord{.topicId = topic->id, .name = command.word(0)});
+    grow(command.word(0), topic->partitionCount());
+  }
   groups_->sweepSoon(now());
 }
 

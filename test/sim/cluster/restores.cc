@@ -102,6 +102,7 @@ class RestoreRun {
     set("remote.log.manager.task.retry.backoff.max.ms", "1000");
     set("remote.log.metadata.backup.interval.ms", std::to_string(random_.between(500, 20'000)));
     set("internal.remote.log.page.objects", std::to_string(random_.between(1, 8)));
+    set("log.restore.window.ms", "2000");
     set("disk.reserve.bytes", "0");
     set("log.journal.bytes", "65536");
     return input;
@@ -303,8 +304,9 @@ class RestoreRun {
   Co<void> deleteTopic(bool ownsAll) {
     wire::DeleteTopicsRequest request{.topicNames = {kTiered}, .timeoutMs = 20'000};
     co_await ask(std::move(request), 5);
-    co_await waitUntil("restore-adopted: the topic is not purged",
-                       [&] { return !image().topic(kTiered) && image().tierPurges().empty(); });
+    co_await waitUntil("restore-adopted: the topic is not purged", [&] {
+      return !image().topic(kTiered) && image().keptTopics().empty() && image().tierPurges().empty();
+    });
     if (!ownsAll) co_return;
     for (const auto& [key, object] : store_.objects())
       if (key.ends_with(".log")) violated("restore-adopted: {} is left", key);

@@ -129,6 +129,7 @@ class Cluster {
     } else {
       set("durability", fleet_.isSynced && !options.lyingDisk ? "fsync" : "page-cache");
     }
+    if (random_.chance(2, 3)) draw("log.restore.window.ms", 0, 20'000);  // so that what is kept expires in the run
     if (has(FaultKind::hang)) draw("node.stall.timeout.ms", 1000, 4000);
     if (has(FaultKind::disks)) {
       disks_.emplace(fleet_);

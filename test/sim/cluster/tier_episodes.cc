@@ -75,6 +75,7 @@ class TierEpisodes {
                                     {"auto.leader.rebalance.enable", "false"},
                                     {"log.cleaner.backoff.ms", "300"},
                                     {"log.cleaner.dedupe.buffer.size", "1048576"},
+                                    {"log.restore.window.ms", "2000"},
                                     {"log.journal.bytes", "65536"},
                                     {"disk.reserve.bytes", "0"}};
       if (nodes > 1) settings["controllers"] = fmt::format("1@{}:9093", added.brokers[0]->node.host());

@@ -121,7 +121,10 @@ std::optional<tier::Manifest> Tiering::readManifest(const std::string& key) {
 
 // By the newest head that any node has applied. A changed head is checked against the store.
 const Tiering::Needs& Tiering::needsOf(const TopicIdPartition& id) {
-  const metadata::TierHead& head = *fleet_.metadata.latest().tierHead(id);
+  const metadata::KeptTopicRef kept = fleet_.metadata.latest().keptTopic(id.topic);
+  const metadata::TierHead& head = kept && kept->tierHeads.contains(id.partition)
+                                       ? *kept->tierHeads.at(id.partition)
+                                       : *fleet_.metadata.latest().tierHead(id);
   Needs& needs = needs_[id];
   if (needs.head == head) return needs;
   needs = {.head = head};
@@ -215,6 +218,7 @@ std::string Tiering::findOrphan() {
     if (tier::parseMark(key)) continue;
     if (!parsed) return key;
     if (parsed->kind == tier::KeyKind::clusterCopy || parsed->kind == tier::KeyKind::offsetsCopy) continue;
+    if (fleet_.metadata.latest().keptTopic(parsed->folder.topic)) continue;  // no leader sweeps its folder
     // A put may arrive after its topic was purged. Only `mq tier gc` finds such an object.
     const auto marker = store_.objects().find(tier::deletedKey(parsed->folder.cluster, parsed->folder.topic));
     if (marker != store_.objects().end() && object.written >= marker->second.written) {

@@ -128,7 +128,7 @@ void DiskSite::start() {
     open(partition);
     if (verifiesAtStart && promised.log->absence() == Absence::none) verify(partition);
   }
-  wait(disks->settleUnknown([](const TopicIdPartition&, bool) { return Removal::topicDeleted; }));
+  wait(disks->settleUnknown([this](const TopicIdPartition&, bool) { return removalAtStart; }));
 }
 
 void DiskSite::stop() {

@@ -72,7 +72,8 @@ class DiskSite {
   size_t recordBytes = 150;
   bool hasFailed = false;
   bool verifiesAtStart = true;
-  std::unique_ptr<Disks> disks;  // while the node runs
+  Removal removalAtStart = Removal::topicDeleted;  // of the logs that the model lacks
+  std::unique_ptr<Disks> disks;                    // while the node runs
 
  private:
   Co<bool> appendOne(int partition);

@@ -63,6 +63,9 @@ TEST_CASE("methods: parameters and results arrive in their fields") {
   CHECK(parametersText(kShareStates, coordinator::ShareStateCalls(1)).starts_with("(calls = [(isStore = false"));
   CHECK(resultsText(kShareStates, coordinator::ShareStateResults(1)).starts_with("(results = [(error = 0"));
   CHECK(parametersText(kAppendLetters, {id, {'a'}}).ends_with(R"(batch = "a")))"));
+  CHECK(parametersText(kInspectKept, {id.topic, true}).ends_with("spares = true)"));
+  const storage::KeptCopy copy{.partition = 3, .transactions = {{ProducerId(7), Offset(8)}}};
+  CHECK(resultsText(kInspectKept, controller::KeptReport{NodeId(1), 2, {copy}}).contains("(producer = 7, first = 8)"));
   CHECK(resultsText(kAppendLetters, {}) == "(status = (error = 0))");
 }
 

@@ -81,6 +81,8 @@ TEST_CASE("tier heads: a deleted topic is remembered until its objects are purge
   CHECK(cluster.propose(headOf(1, 0, 100)) == Error::none);
   cluster.commit(cluster.planner.deleteTopics(cluster.now(), {{{"t", {}}}}).records);
   CHECK(cluster.image->tierHeads().empty());
+  CHECK(cluster.image->tierPurges().empty());
+  cluster.commit(cluster.planner.eraseKeptTopics(cluster.now(), {{cluster.id.topic}}).records);
   CHECK(cluster.image->tierPurges().find(cluster.id.topic)->sequences == std::vector<int64_t>{1});
   cluster.commit(cluster.planner.alterTier(cluster.now(), {NodeId(1), {}, {cluster.id.topic}}).records);
   CHECK(cluster.image->tierPurges().empty());

@@ -1,0 +1,460 @@
+#include "kept_topics.h"
+
+#include <fmt/ranges.h>
+
+#include "base/crc32c.h"
+#include "fleet.h"
+#include "keyed_writer.h"
+#include "record/records.h"
+#include "run_to_end.h"
+#include "sim_store.h"
+#include "storage/disks.h"
+#include "wire/alter_partition_reassignments_request.h"
+#include "wire/alter_partition_reassignments_response.h"
+#include "wire/create_topics_request.h"
+#include "wire/create_topics_response.h"
+#include "wire/delete_records_request.h"
+#include "wire/delete_records_response.h"
+#include "wire/delete_topics_request.h"
+#include "wire/delete_topics_response.h"
+#include "wire/explain_request.h"
+#include "wire/explain_response.h"
+#include "wire/fetch_request.h"
+#include "wire/fetch_response.h"
+#include "wire/incremental_alter_configs_request.h"
+#include "wire/incremental_alter_configs_response.h"
+#include "wire/offset_commit_request.h"
+#include "wire/offset_commit_response.h"
+#include "wire/offset_fetch_request.h"
+#include "wire/offset_fetch_response.h"
+
+namespace mq::sim {
+namespace {
+
+// Node 1 coordinates. A cluster has the topics on the nodes 2 to 4, and node 1 or the nodes 1 to 3 as its voters.
+// Partition 1 of each topic stays empty.
+class KeptTopicRun {
+ public:
+  explicit KeptTopicRun(const RunOptions& options)
+      : world({.seed = options.seed}), random_(~options.seed), store_(world, random_.fork(), marks) {
+    if (options.trace) world.trace().setSink(options.trace);
+    fleet_.pluginsOf = [this](const Broker& broker) { return store_.pluginsFor(broker.node.id()); };
+    fleet_.isSynced = random_.chance(2, 3);
+    const uint32_t nodes = random_.chance(1, 4) ? 1 : 4;
+    voters_ = nodes > 1 && random_.chance(1, 2) ? 3 : 1;
+    std::vector<std::string> controllers;
+    for (uint32_t id = 1; id <= voters_; ++id)
+      controllers.push_back(fmt::format("{}@{}:9093", id, SimNetwork::hostName(id)));
+    for (uint32_t id = 1; id <= nodes; ++id) {
+      Broker& broker = *fleet_.brokers.emplace_back(std::make_unique<Broker>(Broker{.node = world.addNode()}));
+      metadata::Configs settings = {{"node.id", std::to_string(id)},
+                                    {"listeners", broker.node.host() + ":9092"},
+                                    {"advertised.listeners", broker.node.host() + ":9092"},
+                                    {"durability", fleet_.isSynced ? "fsync" : "page-cache"},
+                                    {"auto.leader.rebalance.enable", "false"},
+                                    {"remote.log.storage.url", SimStore::kUrl},
+                                    {"remote.log.manager.task.interval.ms", "200"},
+                                    {"log.retention.check.interval.ms", "500"},
+                                    {"log.journal.bytes", "65536"},
+                                    {"disk.reserve.bytes", "0"}};
+      if (nodes > 1) settings["controllers"] = fmt::to_string(fmt::join(controllers, ","));
+      if (id > voters_) settings["roles"] = "broker";
+      for (const auto& [name, value] : settings) broker.input.flags.push_back({name, value, "sim"});
+      if (random_.chance(1, 3)) broker.logDirs = {"/disk1", "/disk2"};
+      for (const std::string& path : broker.logDirs) broker.node.disk().attach(path, broker.node.disk().addDisk());
+    }
+  }
+
+  kj::Promise<void> run() {
+    SimNode& clients = world.addNode();
+    clients.start(1, [this](Shard& shard) -> kj::Promise<void> { return live(shard); });
+    return clients.ended();
+  }
+
+  SimWorld world;
+  Marks marks;
+
+ private:
+  using Batches = std::map<int64_t, uint32_t>;  // the checksums of those with records, by offset
+
+  // The topic of an episode, as it was deleted.
+  struct Doomed {
+    std::string name;
+    TopicId id = {};
+    bool isTiered = false;
+    int64_t start = 0;
+    int64_t groupOffset = 0;
+    Batches batches = {};
+    bool isInTransaction = false;
+    bool maySetAside = false;
+  };
+
+  const metadata::Image& image() const { return fleet_.metadata.latest(); }
+  const metadata::Partition& partition() const { return *image().partition({doomed_.id, 0}); }
+  Broker& broker(NodeId node) { return *fleet_.brokers.at(static_cast<size_t>(node.value()) - 1); }
+  Broker& anyHolder() { return broker(NodeId(fleet_.isAlone() ? 1 : static_cast<int32_t>(random_.between(2, 4)))); }
+
+  Co<void> expect(const char* what, std::function<bool()> holds) {
+    for (const Instant limit = world.now() + kAnsweredWithin; !holds(); co_await world.sleep(20ms))
+      if (world.now() > limit) violated("{}", what);
+  }
+
+  Co<void> settle() {
+    if (!co_await fleet_.settle()) violated("in-sync-again: all brokers run, and a replica is out of sync");
+  }
+
+  // --- the operator
+
+  Co<void> create(std::string name, metadata::Configs configs) {
+    const bool isInternal = metadata::isInternal(name);
+    const std::vector<int32_t> replicas = isInternal || fleet_.isAlone() ? std::vector{1} : std::vector{2, 3, 4};
+    wire::CreateTopicsRequest request;
+    request.topics = {{.name = std::move(name), .numPartitions = -1, .replicationFactor = -1}};
+    for (int32_t index = 0; index < (isInternal ? 1 : 2); ++index)
+      request.topics[0].assignments.push_back({.partitionIndex = index, .brokerIds = replicas});
+    configs.try_emplace("min.insync.replicas", "1");
+    configs.insert({{"internal.segment.bytes", isInternal ? "100000" : "2000"}, {"compression.type", "producer"}});
+    if (isInternal) configs["durability"] = "fsync";
+    for (const auto& [key, value] : configs) request.topics[0].configs.push_back({.name = key, .value = value});
+    co_await insist(*shard_, *client_, request, 7);
+  }
+
+  Co<void> deleteTopic(TopicId id) {
+    wire::DeleteTopicsRequest request{.timeoutMs = 5000};
+    request.topics = {{.name = std::nullopt, .topicId = id}};
+    for (const Instant limit = world.now() + 2 * kAnsweredWithin; image().topic(id); co_await world.sleep(1ms)) {
+      if (world.now() > limit) violated("kept-progress: the topic cannot be deleted");
+      if (!co_await attempted(client_->call(request, 6).ignoreResult()) || image().topic(id))
+        co_await world.sleep(100ms);
+    }
+  }
+
+  Co<void> setWindow(std::string ms) {
+    wire::IncrementalAlterConfigsRequest request;
+    request.resources = {{.resourceType = static_cast<int8_t>(metadata::ResourceType::broker),
+                          .resourceName = "",
+                          .configs = {{.name = "log.restore.window.ms", .value = std::move(ms)}}}};
+    co_await insist(*shard_, *client_, request, 1);
+  }
+
+  Co<Result<void>> callRoute(std::string route, std::string arguments) {
+    wire::ExplainRequest request{.subject = "deleted." + route};
+    const std::string json = fmt::format(R"({{"topic":"{}","id":"{}"{}}})", doomed_.name, doomed_.id, arguments);
+    request.arguments = wire::Blob::copyOf(std::string_view(json));
+    Result<void> result = Error::networkException;
+    co_await attempted(client_->call(std::move(request), 0, 70s).then([&result](auto&& reply) {
+      const wire::ExplainResponse& response = reply.message;
+      result = {};
+      if (response.errorCode != Error::none) result = Failure(response.errorCode, response.errorMessage.value_or(""));
+    }));
+    world.tell("{} {}: {}", route, json, result ? "done" : result.failure().message);
+    co_return result;
+  }
+
+  // Returns the controller's verdict, or else succeeds. A broker's image may be behind.
+  Co<Result<void>> restore(std::string arguments) {
+    for (const Instant limit = world.now() + 3 * kAnsweredWithin; !image().topic(doomed_.id);) {
+      const Result<void> result = co_await callRoute("restore", arguments);
+      if (result.errorCode() == Error::policyViolation) co_return result;
+      if (world.now() > limit) violated("kept-restorable: {}", result ? "it has no effect" : result.failure().message);
+      if (!result) co_await world.sleep(200ms);
+    }
+    co_return Result<void>();
+  }
+
+  Co<void> commit(std::string topic, int64_t offset) {
+    wire::OffsetCommitRequest request{.groupId = doomed_.name};
+    request.topics = {{.name = std::move(topic), .partitions = {{.committedOffset = offset, .committedMetadata = ""}}}};
+    co_await insist(*shard_, *client_, request, 7);
+  }
+
+  Co<void> reassign(std::vector<int32_t> replicas) {
+    wire::AlterPartitionReassignmentsRequest request;
+    request.topics = {{.name = image().topic(doomed_.id)->name,
+                       .partitions = {{.partitionIndex = 0, .replicas = std::move(replicas)}}}};
+    co_await insist(*shard_, *client_, request, 0);
+  }
+
+  // --- the faults
+
+  Co<void> takeDown(Broker& victim) {
+    if (random_.chance(1, 3) && victim.isServing()) co_await fleet_.stop(victim);
+    if (victim.node.running()) fleet_.takeDown(victim, fleet_.isSynced && random_.chance(1, 2));
+  }
+
+  // It begins about when the operator's request does.
+  Co<void> trouble() {
+    if (random_.chance(1, 3)) co_return;
+    co_await world.sleep(random_.below(random_.chance(1, 2) ? 20'000 : 200'000) * 1us);
+    std::vector<Broker*> victims = fleet_.shuffled();
+    if (!random_.chance(1, 4)) victims.resize(1);
+    if (victims.size() == 1 && !fleet_.isAlone() && random_.chance(1, 3)) {
+      for (const auto& other : fleet_.brokers)
+        if (other.get() != victims[0]) world.network().cut(victims[0]->node.id(), other->node.id());
+    } else {
+      for (Broker* victim : victims) co_await takeDown(*victim);
+    }
+    co_await world.sleep(fleet_.downTime());
+    world.network().heal();
+    for (Broker* victim : victims) fleet_.start(*victim);
+  }
+
+  // The leader keeps records that the next one lacks, and stays down until after the deletion.
+  Co<void> electUncleanly(KeyedWriter& writer) {
+    Broker& leader = broker(partition().leader);
+    std::vector<Broker*> followers;
+    for (const NodeId node : partition().replicas)
+      if (node != leader.id()) followers.push_back(&broker(node));
+    const int64_t end = co_await reader_->offsetAt(doomed_.name, -1);
+    for (Broker* follower : followers) co_await fleet_.stop(*follower);
+    co_await writer.pad(random_.between(1, 40));
+    co_await fleet_.stop(leader);
+    for (Broker* follower : followers) fleet_.start(*follower);
+    co_await expect("kept-progress: no unclean election", [&] {
+      return partition().leader != kNoNode && partition().leader != leader.id() && partition().isr.size() == 2;
+    });
+    writer.loseFrom(end);
+    co_await writer.pad(random_.between(0, 10));
+    doomed_.maySetAside = true;
+    ++marks["kept-unclean"];
+  }
+
+  // --- the checks
+
+  Co<Batches> readBatches(std::string topic) {
+    Batches batches;
+    const int64_t end = co_await reader_->offsetAt(topic, -1);
+    const Instant limit = world.now() + kAnsweredWithin;
+    for (int64_t next = co_await reader_->offsetAt(topic, -2); next < end;) {
+      if (world.now() > limit) violated("kept-returns: a consumer of {} stays at offset {} of {}", topic, next, end);
+      wire::FetchRequest request{.maxWaitMs = 500, .minBytes = 1, .maxBytes = 100'000};
+      request.topics = {{.topic = topic, .partitions = {{.fetchOffset = next, .partitionMaxBytes = 100'000}}}};
+      const auto reply = co_await insist(*shard_, *client_, request, 12);
+      const auto& part = reply.message.responses.at(0).partitions.at(0);
+      Bytes left = part.records ? part.records->view() : Bytes();
+      for (record::NextBatch found; (found = record::nextBatch(left)).kind == record::NextBatch::Kind::whole;) {
+        left = left.subspan(found.sizeBytes);
+        const record::BatchView batch(found.batch);
+        next = batch.nextOffset().value();
+        if (!batch.isControl()) batches[batch.baseOffset().value()] = crc32c(found.batch);
+      }
+    }
+    co_return batches;
+  }
+
+  Co<void> checkRecords(const KeyedWriter& writer) {
+    const std::string name = image().topic(doomed_.id)->name;
+    if (const Batches found = co_await readBatches(name); found != doomed_.batches)
+      violated("kept-returns: {} has {} batches in place of its {}", name, found.size(), doomed_.batches.size());
+    if (co_await reader_->read(name) != writer.valuesFrom(doomed_.start))
+      violated("kept-returns: a read_committed consumer of {} gets other values", name);
+  }
+
+  Co<void> checkGroup() {
+    wire::OffsetFetchRequest request{.groupId = doomed_.name};
+    request.topics.emplace().push_back({.name = image().topic(doomed_.id)->name, .partitionIndexes = {0}});
+    const auto reply = co_await insist(*shard_, *client_, request, 5);
+    const int64_t offset = reply.message.topics.at(0).partitions.at(0).committedOffset;
+    if (offset != doomed_.groupOffset) violated("kept-offsets: {} in place of {}", offset, doomed_.groupOffset);
+  }
+
+  bool hasEntry(const char* folder, const std::string& prefix) {
+    for (const auto& each : fleet_.brokers) {
+      const auto files = each->node.disk().mount(std::make_shared<bool>(false), 0);
+      for (const std::string& root : each->directories()) {
+        if (!files->exists(root + folder)) continue;
+        for (const DirectoryEntry& entry : files->list(root + folder))
+          if (entry.name.starts_with(prefix)) return true;
+      }
+    }
+    return false;
+  }
+  bool hasKeptFolder() { return hasEntry("/kept", doomed_.id.toString()); }
+
+  // --- the episodes
+
+  Co<void> prepare(KeyedWriter& writer) {
+    const bool isUnclean = !fleet_.isAlone() && voters_ == 1 && random_.chance(1, 3);
+    doomed_.isTiered = !isUnclean && random_.chance(1, 3);
+    metadata::Configs configs;
+    if (doomed_.isTiered) configs = {{"remote.storage.enable", "true"}, {"local.retention.bytes", "1"}};
+    if (isUnclean) configs = {{"unclean.leader.election.enable", "true"}};
+    if (!isUnclean && !fleet_.isAlone() && random_.chance(1, 2)) configs["min.insync.replicas"] = "2";
+    co_await create(doomed_.name, configs);
+    co_await settle();
+    doomed_.id = image().topic(doomed_.name)->id;
+    co_await writer.churn(random_.between(5, 60));
+    co_await world.sleep(doomed_.isTiered ? 3s : 300ms);
+    marks["kept-tiered"] += !image().tierHead({doomed_.id, 0})->isEmpty();
+    if (random_.chance(1, 3)) {
+      doomed_.start = static_cast<int64_t>(random_.below(static_cast<uint64_t>(writer.end())));
+      wire::DeleteRecordsRequest request{.timeoutMs = 20'000};
+      request.topics = {{.name = doomed_.name, .partitions = {{.partitionIndex = 0, .offset = doomed_.start}}}};
+      co_await insist(*shard_, *client_, request, 2);
+    }
+    if (isUnclean) {
+      co_await electUncleanly(writer);
+    } else if (!fleet_.isAlone() && random_.chance(1, 2)) {
+      co_await fleet_.stop(anyHolder());
+      ++marks["kept-stale-replica"];
+    }
+    doomed_.isInTransaction = random_.chance(1, 3);
+    if (doomed_.isInTransaction) co_await writer.transact("key0");
+    co_await writer.pad(random_.between(1, 20));
+    doomed_.groupOffset = static_cast<int64_t>(random_.between(1, 1000));
+    co_await commit(doomed_.name, doomed_.groupOffset);
+    doomed_.batches = co_await readBatches(doomed_.name);
+    if (!fleet_.isAlone() && random_.chance(1, 4)) co_await reassign({1, 2, 3});
+  }
+
+  // Returns the argument that gives the restored topic a free name.
+  Co<std::string> reuseName() {
+    if (random_.chance(1, 3)) {
+      co_await fleet_.ensureServing();
+      co_await create(doomed_.name, {});
+      co_await KeyedWriter(*shard_, *client_, random_.fork(), doomed_.name).pad(3);
+      co_await commit(doomed_.name, 2000);
+      ++marks["kept-namesake"];
+      if (random_.chance(1, 2)) co_await deleteTopic(image().topic(doomed_.name)->id);
+    }
+    const bool isRenamed = image().topic(doomed_.name) || random_.chance(1, 4);
+    marks["kept-renamed"] += isRenamed;
+    co_return isRenamed ? fmt::format(R"(,"as":"{}-back")", doomed_.name) : "";
+  }
+
+  // A broker that was down at the deletion, or has lost power since, cannot prove that a partition was empty.
+  Co<void> restoreOrFail(std::string arguments) {
+    const Result<void> result = co_await restore(arguments);
+    if (result) co_return;
+    if (result.failure().message.contains("-0: ")) violated("kept-restorable: {}", result.failure().message);
+    ++marks["kept-empty-unproven"];
+    std::ignore = co_await restore(arguments + R"(,"partial":true)");
+  }
+
+  Co<void> restoreWhole(KeyedWriter& writer) {
+    const std::string arguments = co_await reuseName();
+    if (wasCalm_ && !fleet_.isAlone() && random_.chance(1, 2)) {
+      if (voters_ > 1) co_await fleet_.ensureServing();
+      const std::vector<NodeId> isr = image().keptTopic(doomed_.id)->topic->partition(0)->isr;
+      co_await world.sleep(1s);
+      if (const NodeId victim = isr[random_.below(isr.size())]; victim != NodeId(1)) co_await takeDown(broker(victim));
+      co_await restoreOrFail(arguments);
+      ++marks["kept-broker-down"];
+    } else {
+      if (voters_ > 1) co_await fleet_.ensureServing();
+      kj::Promise<void> fault = trouble();
+      const Result<void> result = co_await restore(arguments);
+      co_await fault;
+      if (!result) co_await settle();
+      if (!result) co_await restoreOrFail(arguments);
+    }
+    co_await fleet_.ensureServing();
+    co_await checkGroup();
+    co_await settle();
+    if (doomed_.isInTransaction) ++marks["kept-transaction"];
+    co_await checkRecords(writer);
+    for (int round = 0; round < 2 && !fleet_.isAlone(); ++round) {
+      co_await fleet_.stop(broker(partition().leader));
+      co_await settle();
+      co_await checkRecords(writer);
+    }
+    co_await KeyedWriter(*shard_, *client_, random_.fork(), image().topic(doomed_.id)->name).pad(2);
+    co_await expect("kept-tidy: a folder is left in kept/", [&] { return !hasKeptFolder(); });
+    if (!doomed_.maySetAside && hasEntry("/quarantine", doomed_.name)) violated("kept-tidy: a replica is set aside");
+    ++marks["kept-restored"];
+  }
+
+  // The replicas that were in sync lose their copies, or under page-cache what they have not synced.
+  Co<void> restorePart() {
+    co_await settle();
+    co_await world.sleep(1s);
+    const metadata::PartitionRef former = image().keptTopic(doomed_.id)->topic->partitions[0];
+    const bool cutsPower = !fleet_.isSynced && wasCalm_;
+    for (const NodeId node : candidatesOf(*former)) {
+      Broker& holder = broker(node);
+      if (cutsPower) fleet_.takeDown(holder, true);
+      if (cutsPower) continue;
+      for (const storage::KeptLog& log : holder.disks()->keptLogs())
+        if (log.id.topic == doomed_.id) holder.node.shard(0).spawn(holder.disks()->discardKept(log.disk, log.id));
+    }
+    co_await world.sleep(1s);
+    co_await settle();
+    const Result<void> result = co_await restore("");
+    if (result && !cutsPower) violated("kept-loss-named: the copies are gone, and the restore succeeds");
+    if (!result) std::ignore = co_await restore(R"(,"partial":true)");
+    co_await settle();
+    const Batches found = co_await readBatches(doomed_.name);
+    if (result ? found != doomed_.batches : !doomed_.maySetAside && !std::ranges::includes(doomed_.batches, found))
+      violated("kept-loss-named: {} of {} batches are back, or others", found.size(), doomed_.batches.size());
+    marks["kept-refused"] += !result;
+    marks["kept-power-lost"] += !result && cutsPower;
+  }
+
+  Co<void> erase() {
+    if (voters_ > 1) co_await fleet_.ensureServing();
+    const bool expires = random_.chance(1, 3);
+    if (expires) co_await setWindow("1000");
+    kj::Promise<void> fault = trouble();
+    for (int tries = 0; image().keptTopic(doomed_.id); co_await world.sleep(500ms)) {
+      if (++tries > 200) violated("kept-erased: the topic stays kept");
+      if (!expires) std::ignore = co_await callRoute("erase", "");
+    }
+    co_await fault;
+    co_await settle();
+    if (expires) co_await setWindow("86400000");
+    const std::string id = doomed_.id.toString();
+    co_await expect("kept-erased: files are left", [&] { return !hasKeptFolder() && !hasEntry("", id); });
+    co_await expect("kept-erased: objects are left", [&] {
+      return std::ranges::none_of(store_.objects(), [&](const auto& object) {
+        return object.first.contains(id) && object.first.ends_with(".log");
+      });
+    });
+    if (co_await callRoute("restore", "")) violated("kept-erased: the topic is restored");
+    ++marks[expires ? "kept-expired" : "kept-erased"];
+  }
+
+  Co<void> live(Shard& shard) {
+    std::vector<Address> addresses;
+    for (const auto& each : fleet_.brokers) addresses.push_back({each->node.host(), 9092});
+    ClusterClient client(shard, addresses);
+    TwinTables reader(shard, client, random_.fork());
+    shard_ = &shard;
+    client_ = &client;
+    reader_ = &reader;
+    co_await settle();
+    for (const char* name : {"__transaction_state", "__consumer_offsets"}) co_await create(name, {});
+    for (int episode = 0; episode < 3; ++episode) {
+      doomed_ = {.name = fmt::format("topic{}", episode)};
+      world.tell("episode {}", episode);
+      KeyedWriter writer(shard, client, random_.fork(), doomed_.name);
+      co_await prepare(writer);
+      wasCalm_ = random_.chance(1, 2);
+      if (!wasCalm_ && voters_ > 1) fleet_.startAll();
+      kj::Promise<void> fault = wasCalm_ ? kj::Promise<void>(kj::READY_NOW) : trouble();
+      co_await deleteTopic(doomed_.id);
+      co_await fault;
+      if (doomed_.isInTransaction && random_.chance(1, 2)) co_await writer.endTransaction(false);
+      const uint64_t fate = random_.below(5);
+      co_await (fate == 0 ? erase() : fate == 1 ? restorePart() : restoreWhole(writer));
+      if (!fleet_.isSynced) co_await world.sleep(35s);  // a later power cut must not take this topic's records
+    }
+    for (const std::string& violation : {store_.violation, fleet_.metadata.violation})
+      if (!violation.empty()) violated("{}", violation);
+  }
+
+  Prng random_;
+  SimStore store_;
+  Fleet fleet_{world, random_, marks};
+  uint32_t voters_ = 1;
+  Shard* shard_ = nullptr;
+  ClusterClient* client_ = nullptr;
+  TwinTables* reader_ = nullptr;
+  Doomed doomed_;
+  bool wasCalm_ = false;  // no fault has met the deletion
+};
+
+}  // namespace
+
+RunResult runKeptTopics(const RunOptions& options) { return runToEnd<KeptTopicRun>(options); }
+
+}  // namespace mq::sim

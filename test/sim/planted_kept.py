@@ -1,0 +1,36 @@
+#!/usr/bin/env python3
+"""Takes out the rules for deleted topics, one at a time; `mq_sim --kept` must notice.
+
+    test/sim/planted_kept.py [--list] [--seeds 200] [--build build] [NAME...]        in a tree without changes
+"""
+import pathlib
+import re
+import sys
+
+import planting
+
+PLAN, FOLDERS, GROUPS = "src/controller/kept_topics.cc", "src/storage/log_directory_kept.cc", "src/coordinator/groups_kept.cc"
+
+FAULTS = {
+    "a replica that was not in sync counts as complete": (PLAN, " && std::ranges::count(candidates_, node) > 0;", ";"),
+    "a restore ignores missing records": (PLAN, "!complete && !request.acceptsLoss", "!complete && request.id.isZero()"),
+    "an erasure leaves the objects": (PLAN, "std::ranges::move(tierRecordsForErasure(kept), std::back_inserter(records));", ""),
+    "a lost end goes unnoticed": (FOLDERS, ".formerEnd = std::max(folder.highWatermark, folder.acknowledged)", ".formerEnd = folder.mark"),
+    "open transactions stay open": ("src/replica/partition_restored.cc", "restoredEpoch_ == LeaderEpoch(0)", "restoredEpoch_ >= LeaderEpoch(0)"),
+    "a group's offsets are not kept": (GROUPS, "level.used >= level.fullAt()", "level.used < level.fullAt()"),
+    "a broker that was down misses the new name": ("src/storage/disks/kept.cc", "!name.empty() && name != log.name.topic", "name == \"\\n\""),
+    "erased folders stay": ("src/broker/kept_logs.cc", ": image.keptTopic(id.topic) != nullptr;", ": true;"),
+}
+
+TARGETS = ["test/sim/cluster/mq_sim"]
+
+
+def hunt(directory: str, seeds: int) -> list[str]:
+    ran = planting.run([str(pathlib.Path(directory).resolve() / TARGETS[0]), "--kept", "--runs", str(seeds)], timeout=3600)
+    if broken := re.search(r"seed (\d+): BROKEN: (.*)", ran.stdout):
+        return [f"seed {broken[1]} ({broken[2][:110]})"]
+    return [f"a failed check in a run ({ran.stderr[:100]!r})"] if ran.returncode != 0 else []
+
+
+if __name__ == "__main__":
+    sys.exit(planting.main(__doc__, FAULTS, TARGETS, 200, hunt))
