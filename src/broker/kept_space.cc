@@ -30,14 +30,21 @@ struct TightSpace {
   uint64_t spared = 0;  // kept bytes that stay in any case
 };
 
+// As df counts.
+uint64_t onePercentOf(const storage::DirectoryUsage& usage) {
+  return (usage.totalBytes - std::min(usage.totalBytes, usage.reservedBytes)) / 100;
+}
+
+// Also without a floor, kept bytes must go before a write fails.
 bool isNearlyFull(const storage::DiskStatus& disk) {
-  return disk.usage.availableBytes < 2 * disk.floorBytes || disk.shortage != storage::DiskShortage::none;
+  return disk.usage.availableBytes < (disk.floorBytes > 0 ? 2 * disk.floorBytes : onePercentOf(disk.usage)) ||
+         disk.shortage != storage::DiskShortage::none;
 }
 
 std::vector<TightSpace> tightSpacesOf(const std::vector<storage::DiskStatus>& disks, int32_t percent, bool copyWaits) {
   std::map<std::pair<uint64_t, DiskIndex>, TightSpace> byFileSystem;
   for (const storage::DiskStatus& disk : disks) {
-    const uint64_t onePercent = disk.usage.totalBytes / 100;
+    const uint64_t onePercent = onePercentOf(disk.usage);
     const uint64_t reserved = onePercent * static_cast<uint64_t>(100 - percent);
     uint64_t wanted = std::max(reserved - std::min(reserved, disk.usage.availableBytes), copyWaits ? onePercent : 0);
     if (isNearlyFull(disk)) wanted = UINT64_MAX;

@@ -98,6 +98,7 @@ struct DiskSpace {
   uint64_t available = 0;         // bytes that an unprivileged process may still write
   bool isInMemory = false;        // tmpfs: a sync costs nothing and protects nothing
   bool keepsReservations = true;  // a write into space that File::reserve() has set aside cannot lack space
+  uint64_t reserved = 0;          // of `total`: free, but not available
 };
 
 struct Mount {

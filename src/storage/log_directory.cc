@@ -215,7 +215,9 @@ uint32_t LogDirectory::dirtyPercentMax() const { return std::ranges::max(state_-
 const std::optional<std::string>& LogDirectory::offlineReason() const { return state_->offline; }
 
 DirectoryUsage LogDirectory::usage() const {
-  return {.totalBytes = state_->space.total, .availableBytes = state_->space.available};
+  return {.totalBytes = state_->space.total,
+          .availableBytes = state_->space.available,
+          .reservedBytes = state_->space.reserved};
 }
 
 DiskFigures LogDirectory::diskFigures() const { return state_->shard.scheduler().figures(); }

@@ -67,6 +67,7 @@ struct ListedPartition {
 struct DirectoryUsage {
   uint64_t totalBytes = 0;  // of the file system
   uint64_t availableBytes = 0;
+  uint64_t reservedBytes = 0;  // free, but not available
 };
 
 struct JournalFigures {

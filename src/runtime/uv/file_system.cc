@@ -399,7 +399,9 @@ class RealFileSystem final : public FileSystem {
             .available = static_cast<uint64_t>(status.f_bavail) * status.f_frsize,
             .isInMemory = kind.f_type == TMPFS_MAGIC,
             // btrfs and ZFS copy on write, and overlayfs or a network file system may lie on either.
-            .keepsReservations = kind.f_type == EXT4_SUPER_MAGIC || kind.f_type == XFS_SUPER_MAGIC};
+            .keepsReservations = kind.f_type == EXT4_SUPER_MAGIC || kind.f_type == XFS_SUPER_MAGIC,
+            .reserved =
+                static_cast<uint64_t>(status.f_bfree - std::min(status.f_bfree, status.f_bavail)) * status.f_frsize};
   }
 
   Mount mountOf(const std::string& path) override {
