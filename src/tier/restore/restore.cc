@@ -160,7 +160,9 @@ class TopicRestore {
     copy_ = source->copy ? source->copy : std::make_shared<const MetadataCopy>();
     const auto listing = co_await listings_.of(request_.sourceCluster, id);
     if (!listing) co_return listing.failure();
-    if ((*listing)->contains(deletedKey(request_.sourceCluster, id))) {
+    // A topic that is still kept has no marker.
+    if ((*listing)->contains(deletedKey(request_.sourceCluster, id)) ||
+        std::ranges::count(copy_->deletedTopics, id) > 0) {
       co_return failure(Error::unknownTopicOrPartition, "the topic was deleted in cluster {}", request_.sourceCluster);
     }
     std::vector<std::string> manifests;
