@@ -175,10 +175,12 @@ class PartitionRestorer {
 metadata::Configs restoredConfigs(const metadata::KeptTopic& kept, const config::TopicSettings& defaults,
                                   bool keepsAll) {
   metadata::Configs configs = *kept.configs;
-  const metadata::Retention present = retentionOf(config::resolveTopic(defaults, configs));
+  const config::TopicSettings settings = config::resolveTopic(defaults, configs);
+  const metadata::Retention present = retentionOf(settings);
   const metadata::Retention wanted = keepsAll ? metadata::Retention() : longerOf(present, kept.retention);
   if (keepsAll || wanted.ms != present.ms) configs["retention.ms"] = fmt::to_string(wanted.ms);
   if (keepsAll || wanted.bytes != present.bytes) configs["retention.bytes"] = fmt::to_string(wanted.bytes);
+  if (keepsAll && !settings.retentionPolicy.empty()) configs["retention.policy"] = "";
   return configs;
 }
 

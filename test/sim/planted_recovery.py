@@ -10,7 +10,7 @@ import planting
 
 FAULTS = {
     "proof: a partition that the metadata does not assign is deleted": (
-        "src/storage/log_directory_partitions.cc", "if (how != Removal::topicDeleted && how != Removal::reassigned && how != Removal::moved)",
+        "src/storage/log_directory_partitions.cc", "if (how > Removal::moved)",
         "if (how == Removal::damaged)"),
     "proof: a stored high watermark shows what was not acknowledged": (
         "src/replica/partition_follower.cc", "replica_.isDiverged_ ? log().end() : ", ""),
@@ -19,7 +19,7 @@ FAULTS = {
     "time: all recoveries skip to the same producer id": (
         "src/controller/quorum_recovery.cc", "generations * kSkippedProducerIds", "kSkippedProducerIds"),
     "time: two rebuilt quorums never meet": ("src/controller/discovery.cc", "return member != nullptr &&", "return member == nullptr ||"),
-    "election: the first live replica wins": ("src/controller/log_comparison.cc", "if (isBetter(", "if (false && isBetter("),
+    "election: the first live replica wins": ("src/controller/log_comparison.cc", "if (isBetterLog(", "if (false && isBetterLog("),
 }
 
 TARGETS = ["test/sim/cluster/mq_sim"]

@@ -153,6 +153,21 @@ class ControllerSamples {
                                   {{idPartition(), Offset(number())}}};
       case 22: return RestoreRecordsRequest{id(), {{small(), Offset(number())}}};
       case 23: return EraseRecordsRequest{id()};
+      case 24: {
+        const storage::KeptCopy copy{small(),
+                                     Offset(1),
+                                     Offset(number()),
+                                     Offset(3),
+                                     LeaderEpoch(4),
+                                     Offset(5),
+                                     Offset(6),
+                                     Offset(7),
+                                     flag(),
+                                     flag(),
+                                     {{ProducerId(number()), Offset(8)}}};
+        return RestoreKeptTopicRequest{id(), text(), flag(), flag(), {{node(), number(), {copy}}}};
+      }
+      case 25: return EraseKeptTopicsRequest{some<TopicId>([&] { return id(); })};
       case 17:
         return AlterTierRequest{node(), some<AlterTierRequest::Partition>([&] {
                                   return AlterTierRequest::Partition{idPartition(), LeaderEpoch(3), head(), flag()};
