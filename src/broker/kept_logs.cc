@@ -6,7 +6,7 @@
 #include "base/wording.h"
 #include "controller/elections.h"
 #include "runtime/tasks.h"
-#include "storage/waiters.h"
+#include "runtime/ticks.h"
 
 namespace mq::broker {
 namespace {
@@ -49,11 +49,10 @@ void reportEvictedLogs(NodeParts& node) {
 }  // namespace
 
 Co<Result<controller::KeptReport>> inspectOwnKeptLogs(NodeParts& node, peer::KeptInspection inspection) {
-  const auto isServing = [&node] { return node.phase == Phase::serving; };
   // A start moves the logs of topics that were deleted meanwhile only at its end.
   const Instant deadline = node.first.now() + 5s;
   while (node.phase < Phase::serving && node.first.now() < deadline) co_await node.first.after(20ms);
-  const metadata::Broker* self = isServing() ? node.controller->image()->broker(node.id) : nullptr;
+  const metadata::Broker* self = node.phase == Phase::serving ? node.controller->image()->broker(node.id) : nullptr;
   if (self == nullptr || self->incarnation != node.incarnation)
     co_return failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node.id);
   controller::KeptReport report{.broker = node.id, .brokerEpoch = self->epoch};
@@ -85,16 +84,12 @@ Co<std::vector<controller::KeptReport>> inspectKeptLogs(NodeParts& node, peer::K
 }
 
 Co<void> sweepKeptLogs(NodeParts& node) {
-  const auto changes = std::make_shared<storage::Waiters>();
-  node.followMetadata([changes](const metadata::ImageRef&, const metadata::Delta& delta) {
-    if (!delta.keptTopics.empty() && delta.deleted.empty()) changes->notify();
-  });
   for (Tasks discards(node.first.log(), "disks-task-failed");;) {
     for (const storage::KeptLog& log : node.disks->keptLogs())
       if (!log.isLeaving && !isStillNeeded(*node.controller->image(), node.id, log.id))
         discards.add(node.disks->discardKept(log.disk, log.id, storage::Removal::topicDeleted));
     reportEvictedLogs(node);
-    co_await changes->wait().exclusiveJoin(node.first.after(kKeptLogsSweptEvery));
+    co_await nextTick(node.first, kKeptLogsSweptEvery);
   }
 }
 

@@ -191,10 +191,6 @@ void addErasure(std::vector<metadata::Record>& records, const metadata::KeptTopi
 
 }  // namespace
 
-bool RestorePlan::isComplete() const {
-  return std::ranges::all_of(partitions, [](const RestoredPartition& each) { return each.missing.empty(); });
-}
-
 Result<void> checkComplete(const RestorePlan& plan) {
   constexpr size_t kNamedMax = 3;
   std::vector<std::string> named;

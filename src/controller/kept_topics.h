@@ -25,8 +25,6 @@ struct RestorePlan {
   std::string name;
   metadata::Configs configs;
   std::vector<RestoredPartition> partitions;
-
-  bool isComplete() const;
 };
 
 // Missing records are no failure here. Errors: UNKNOWN_TOPIC_ID, those of a topic's creation, and BROKER_NOT_AVAILABLE

@@ -375,7 +375,7 @@ Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequ
                        "first. Without a source, promote it with --force; see: mq help migration",
                        topic->name);
       const std::optional<Record> kept = recordKeepingTopic(now, settings, *topic);
-      std::vector<Record> item = kept ? std::vector<Record>() : tierRecordsForDeletion(now.image, *topic);
+      std::vector<Record> item = kept ? std::vector<Record>() : tierRecordsForErasure(now.image.stateOf(topic));
       if (auto name = linkRecordForDeletion(now.image, *topic)) item.push_back(std::move(*name));
       item.push_back(kept.value_or(metadata::RemoveTopicRecord{topic->id, {}}));
       return records.add(std::move(item), false);

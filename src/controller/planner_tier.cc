@@ -85,10 +85,6 @@ std::vector<metadata::Record> tierRecordsForSettings(const metadata::Image& imag
   return records;
 }
 
-std::vector<metadata::Record> tierRecordsForDeletion(const metadata::Image& image, const metadata::Topic& topic) {
-  return tierRecordsForErasure(image.stateOf(image.topic(topic.id)));
-}
-
 std::vector<metadata::Record> tierRecordsForErasure(const metadata::KeptTopic& kept) {
   if (kept.tierHeads.empty() && !isTieredTopic(*kept.configs)) return {};
   metadata::TierPurgeRecord purge{kept.topic->id, kept.topic->name, false, {}, {}};

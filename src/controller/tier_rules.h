@@ -16,7 +16,6 @@ Result<void> checkTierSettings(const metadata::Image& image, const config::Broke
 // Each of these returns the records that belong into the same log entry as the change.
 std::vector<metadata::Record> tierRecordsForSettings(const metadata::Image& image, std::string_view name,
                                                      const metadata::Configs& next);
-std::vector<metadata::Record> tierRecordsForDeletion(const metadata::Image& image, const metadata::Topic& topic);
 std::vector<metadata::Record> tierRecordsForErasure(const metadata::KeptTopic& kept);
 
 }  // namespace mq::controller

@@ -101,8 +101,7 @@ Co<bool> LogDirectory::State::keep(std::string directory, TopicIdPartition id, s
     co_return false;
   }
   kept[id] = {.folder = folder, .hasFiles = hasFiles, .bytes = bytes};
-  if (hasFiles) co_await syncKept();
-  hasUnsyncedKept |= !hasFiles;  // without that file a restore is only more cautious, so its sync can wait
+  if (hasFiles) co_await syncKept();  // if a power cut takes the empty file, a restore is only more cautious
   co_return true;
 }
 
@@ -111,10 +110,6 @@ kj::Promise<void> LogDirectory::State::syncKept() {
     files.syncDirectory(parent);
     files.syncDirectory(root);
   });
-}
-
-Co<void> LogDirectory::State::syncEmptyKept() try { co_await syncKept(); } catch (const kj::Exception& reason) {
-  if (!isNoSpace(reason)) fail("syncing " + path(kKeptDirectory), reason);
 }
 
 // The offsets are stored before the rename. A start that finds the folder still in kept/ drops them again.

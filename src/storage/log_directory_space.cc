@@ -51,7 +51,6 @@ Co<void> LogDirectory::State::watchSpace() {
       space = co_await shard.run(Pool::read, measure);
       // Before the survey, the folder of a restored topic may still wait for its log to open.
       if (surveyed && isNearlyFull() && co_await evictAllKept()) space = co_await shard.run(Pool::read, measure);
-      if (std::exchange(hasUnsyncedKept, false)) tasks.add(syncEmptyKept());
       failing = false;
       tellJournalSpace();
       uint64_t floor = floorBytes(space);

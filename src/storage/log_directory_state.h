@@ -107,7 +107,6 @@ struct LogDirectory::State {
   Co<void> removeKept(TopicIdPartition id);  // the caller holds it
   Co<bool> evictAllKept();
   kj::Promise<void> syncKept();
-  Co<void> syncEmptyKept();
 
   // --- inside
   Co<OpenTicket> claimName(TopicPartition name, TopicId topic, RemovalOf removalOf);
@@ -184,7 +183,6 @@ struct LogDirectory::State {
     Instant sparedUntil = {};  // a restore counts on it, so it is not evicted
   };
   std::map<TopicIdPartition, Kept> kept;
-  bool hasUnsyncedKept = false;
   struct HeldKept {
     std::set<TopicIdPartition> ids;
     Waiters released;

@@ -98,8 +98,8 @@ TEST_CASE("kept: a log without records differs from a lost one") {
   KeptSite site(false);
   site.open(1);
   site.remove(1, Removal::kept);
-  site.sleep(2s);
-  site.restart();
+  site.node.kill();
+  site.start();
   const KeptCopy copy = site.inspect().at(0);
   CHECK((copy.partition == 1 && copy.isWhole() && copy.end == Offset(0)));
   site.open(1);
