@@ -23,13 +23,6 @@ struct KeptBytes {
   friend auto operator<=>(const KeptBytes&, const KeptBytes&) = default;  // the order of their eviction
 };
 
-// The disks of one file system, which is short of space.
-struct TightSpace {
-  std::set<DiskIndex> disks;
-  uint64_t wanted = 0;  // bytes to free
-  uint64_t spared = 0;  // kept bytes that stay in any case
-};
-
 // As df counts.
 uint64_t onePercentOf(const storage::DirectoryUsage& usage) {
   return (usage.totalBytes - std::min(usage.totalBytes, usage.reservedBytes)) / 100;
@@ -41,26 +34,14 @@ bool isNearlyFull(const storage::DiskStatus& disk) {
          disk.shortage != storage::DiskShortage::none;
 }
 
-std::vector<TightSpace> tightSpacesOf(const std::vector<storage::DiskStatus>& disks, int32_t percent, bool copyWaits) {
-  std::map<std::pair<uint64_t, DiskIndex>, TightSpace> byFileSystem;
-  for (const storage::DiskStatus& disk : disks) {
-    const uint64_t onePercent = onePercentOf(disk.usage);
-    const uint64_t reserved = onePercent * static_cast<uint64_t>(100 - percent);
-    uint64_t wanted = std::max(reserved - std::min(reserved, disk.usage.availableBytes), copyWaits ? onePercent : 0);
-    if (isNearlyFull(disk)) wanted = UINT64_MAX;
-    if (disk.state != storage::DiskState::online || wanted == 0) continue;
-    TightSpace& space = byFileSystem[{disk.fileSystem, disk.fileSystem == 0 ? disk.index : 0}];
-    space.disks.insert(disk.index);
-    space.wanted = wanted;
-    space.spared = isNearlyFull(disk) ? 0 : onePercent;
-  }
-  std::vector<TightSpace> spaces;
-  spaces.reserve(byFileSystem.size());
-  for (auto& [key, space] : byFileSystem) spaces.push_back(std::move(space));
-  return spaces;
+uint64_t bytesToFree(const storage::DiskStatus& disk, int32_t percent, bool copyWaits) {
+  if (isNearlyFull(disk)) return UINT64_MAX;
+  const uint64_t wanted = onePercentOf(disk.usage) * static_cast<uint64_t>(100 - percent);
+  return std::max(wanted - std::min(wanted, disk.usage.availableBytes), copyWaits ? onePercentOf(disk.usage) : 0);
 }
 
-Co<std::vector<KeptBytes>> gatherKeptBytes(NodeParts& node, metadata::ImageRef image) {
+Co<std::vector<KeptBytes>> gatherKeptBytes(NodeParts& node, DiskIndex disk) {
+  const metadata::ImageRef image = node.controller->image();
   std::vector<KeptBytes> all;
   for (uint32_t i = 0; i < node.partitions.size() && !image->allHidden().empty(); ++i) {
     const std::vector<replica::HiddenSegment> segments =
@@ -73,18 +54,20 @@ Co<std::vector<KeptBytes>> gatherKeptBytes(NodeParts& node, metadata::ImageRef i
     if (topic && !log.isLeaving && !log.isSpared && log.bytes > 0)
       all.push_back({!topic->isShortLived(), topic->deleted, log.id, std::nullopt, log.disk, log.bytes});
   }
+  std::erase_if(all, [disk](const KeptBytes& kept) { return kept.disk != disk; });
   std::sort(all.begin(), all.end());
   co_return all;
 }
 
 // Returns whether it has evicted anything.
-Co<bool> evictOldest(NodeParts& node, TightSpace space, std::vector<KeptBytes> candidates) {
-  std::erase_if(candidates, [&](const KeptBytes& kept) { return !space.disks.contains(kept.disk); });
+Co<bool> evictOldest(NodeParts& node, storage::DiskStatus disk, uint64_t wanted) {
+  const std::vector<KeptBytes> candidates = co_await gatherKeptBytes(node, disk.index);
+  const uint64_t spared = isNearlyFull(disk) ? 0 : onePercentOf(disk.usage);
   uint64_t left = 0, freed = 0;
   for (const KeptBytes& kept : candidates) left += kept.bytes;
   std::vector<kj::Promise<void>> discarded;
   for (const KeptBytes& kept : candidates) {
-    if (freed >= space.wanted || left - freed <= space.spared) break;
+    if (freed >= wanted || left - freed <= spared) break;
     freed += kept.bytes;
     if (!kept.hiddenEnd) {
       discarded.push_back(node.disks->discardKept(kept.disk, kept.id).eagerlyEvaluate(nullptr));
@@ -117,11 +100,12 @@ Co<void> limitKeptSpace(NodeParts& node) {
     if (image->allHidden().empty() && image->keptTopics().empty()) continue;
     if (nearlyFull.empty() && node.first.now() < evictAt) continue;
     const int32_t percent = controller::configOf(node.id, node.options.config, *image).settings().restoreDiskPercent;
-    const std::vector<TightSpace> spaces = tightSpacesOf(disks, percent, !node.disks->pausedCopies().empty());
-    if (spaces.empty()) continue;
-    const std::vector<KeptBytes> candidates = co_await gatherKeptBytes(node, image);
-    for (const TightSpace& space : spaces)
-      if (co_await evictOldest(node, space, candidates)) evictAt = node.first.now() + kEvictionShowsWithin;
+    for (const storage::DiskStatus& disk : disks) {
+      const uint64_t wanted = bytesToFree(disk, percent, !node.disks->pausedCopies().empty());
+      if (wanted == 0) continue;
+      const bool hasEvicted = co_await evictOldest(node, disk, wanted);
+      if (hasEvicted) evictAt = node.first.now() + kEvictionShowsWithin;
+    }
   }
 }
 

@@ -54,21 +54,14 @@ bool HiddenRecords::isNearlyFull() const {
 void HiddenRecords::setRecord(metadata::HiddenRef record, int64_t metadataOffset) {
   if (replica_.isStopped()) return;
   const Offset before = end(), committed = committedEnd();
-  const bool wasQueue = record_ != nullptr && record_->isQueue;
   record_ = std::move(record);
   replica_.log_->setHiddenEnd(record_ ? record_->start : Offset(0));
-  if (record_ != nullptr && record_->isQueue && !wasQueue) reportQueueAt_ = shard_.now();
   if (committedEnd() != committed) version_ = metadataOffset;
   if (expiry_ && end() >= expiry_->run.end) storage::noteDeletion(*replica_.log_, std::exchange(expiry_, {})->run);
   if (end() < before && replica_.storedStart() < before) storage::noteDeletion(*replica_.log_, std::nullopt);
-  if (version_ == metadataOffset) endMoved(before);
+  replica_.watcher_.startMoved(replica_);
   answers_.notify();
   if (replica_.isLeader()) replica_.watcher_.hides(replica_);
-}
-
-void HiddenRecords::endMoved(Offset before) {
-  replica_.watcher_.startMoved(replica_);
-  if (end() != before) replica_.tierChanged();
 }
 
 void HiddenRecords::setFormerRetention(const metadata::FormerRetention* former) {
@@ -90,10 +83,9 @@ void HiddenRecords::beginEpoch() {
 
 void HiddenRecords::followLeader(Offset hiddenEnd, int64_t version) {
   if (hiddenEnd == leadersEnd_ && version == leadersVersion_) return;
-  const Offset before = end();
   leadersEnd_ = hiddenEnd;
   leadersVersion_ = version;
-  endMoved(before);
+  replica_.watcher_.startMoved(replica_);
   replica_.watcher_.durableHere(replica_);
 }
 
@@ -197,7 +189,7 @@ void HiddenRecords::noteRemoved(OffsetRange offsets, HidingCause cause) {
   if (!leads() || replica_.watcher_.keptFor(replica_) == 0s) return;
   if (unreported_) offsets = {unreported_->offsets.first, std::max(offsets.end, unreported_->offsets.end)};
   unreported_ = {offsets, cause};
-  if (record_ == nullptr || !record_->isQueue || shard_.now() >= reportQueueAt_) replica_.watcher_.hides(replica_);
+  replica_.watcher_.hides(replica_);
 }
 
 // --- retention

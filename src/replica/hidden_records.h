@@ -87,7 +87,6 @@ class HiddenRecords {
   bool leads() const;  // and its log can be used
   bool isNearlyFull() const;
   Offset removalGoal() const;
-  void endMoved(Offset before);
   bool keepsTrim(Offset before) const;
   Co<void> hideBelow(Offset before, uint64_t reign, Instant deadline);
   // These visible records were removed without being kept. The metadata is to say so, for a restore that misses them.
