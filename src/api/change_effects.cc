@@ -5,7 +5,7 @@
 #include "admin/context.h"
 #include "admin/plans/effects.h"
 #include "admin/settings.h"
-#include "api/routes/deleted.h"
+#include "api/kept.h"
 
 namespace mq::api {
 namespace {
@@ -28,7 +28,7 @@ std::vector<std::string> effectsHere(Call& call, admin::Change change, config::S
     for (const config::Entry& entry : *entries) change.before.add(entry, own);
   std::vector<admin::Effect> effects = admin::effectsOf(change);
   const metadata::TopicRef topic = call.context.image().topic(change.topic);
-  admin::addWayBack(visibleRestoreWindow(call, topic.get(), DeletedBy::settings), effects);
+  admin::addWayBack(restoreWindowOf(call.context, topic.get()), effects);
   return admin::textsOf(effects);
 }
 

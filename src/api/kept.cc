@@ -20,32 +20,6 @@ Kept keptOfTopic(const metadata::KeptTopic& kept, int64_t windowMs) {
           .partitions = kept.topic->partitionCount()};
 }
 
-std::string_view reasonOfNotKept(controller::NotKept why) {
-  switch (why) {
-    case controller::NotKept::no: break;
-    case controller::NotKept::level: return "cluster.version is below 6";
-    case controller::NotKept::window: return "log.restore.window.ms is 0";
-    case controller::NotKept::internal: return "the topic is internal";
-    case controller::NotKept::excluded: return "log.restore.exclude names the topic";
-    case controller::NotKept::copy: return "the topic is the copy of a link";
-  }
-  return "";
-}
-
-bool hasQueuePartition(const metadata::Image& image, const metadata::Topic& topic) {
-  for (int32_t index = 0; index < topic.partitionCount(); ++index)
-    if (const metadata::HiddenRef hidden = image.hidden({topic.id, index}); hidden && hidden->isQueue) return true;
-  return false;
-}
-
-int64_t formerRetentionMs(const metadata::Image& image, const config::BrokerSettings& settings,
-                          const metadata::Topic& topic) {
-  const metadata::Retention present =
-      controller::retentionOf(config::resolveTopic(settings.topicDefaults, *image.topicConfigs(topic.name)));
-  const metadata::FormerRetention* former = image.formerRetention(topic.id);
-  return former != nullptr ? longerOf(present, former->limits).ms : present.ms;
-}
-
 }  // namespace
 
 std::string Kept::restoreCommand() const {
@@ -89,18 +63,21 @@ std::vector<Kept> keptTopicsNamed(const metadata::Image& image, std::string_view
   return named;
 }
 
-admin::RestoreWindow restoreWindowOf(const metadata::Image& image, const config::BrokerSettings& settings,
-                                     const metadata::Topic* topic, DeletedBy cause) {
-  // A topic without a name has no exception of its own.
-  const controller::NotKept why =
-      controller::whyNotKept(image, settings, topic != nullptr ? *topic : metadata::Topic());
-  if (why != controller::NotKept::no) return {.whyNone = std::string(reasonOfNotKept(why))};
-  if (topic == nullptr) return {.ms = settings.restoreWindowMs};
-  if (cause == DeletedBy::trim && hasQueuePartition(image, *topic))
-    return {.whyNone = "the topic is trimmed so often that it counts as a queue"};
-  const int64_t retentionMs = formerRetentionMs(image, settings, *topic);
-  if (retentionMs == 0) return {.whyNone = "retention.ms is 0"};
-  return {.ms = retentionMs < 0 ? settings.restoreWindowMs : std::min(retentionMs, settings.restoreWindowMs)};
+admin::RestoreWindow restoreWindowOf(const admin::Context& context, const metadata::Topic* topic, bool isTrim) {
+  const metadata::Topic unnamed;
+  const metadata::Topic& asked = topic != nullptr ? *topic : unnamed;
+  switch (controller::whyNotKept(context.image(), context.settings(), asked)) {
+    case controller::NotKept::no: break;
+    case controller::NotKept::level: return {.whyNone = "cluster.version is below 6"};
+    case controller::NotKept::window: return {.whyNone = "log.restore.window.ms is 0"};
+    case controller::NotKept::internal: return {.whyNone = asked.name + " is internal"};
+    case controller::NotKept::excluded: return {.whyNone = "log.restore.exclude names " + asked.name};
+    case controller::NotKept::copy: return {.whyNone = asked.name + " is the copy of a link"};
+  }
+  for (int32_t index = 0; isTrim && index < asked.partitionCount(); ++index)
+    if (const metadata::HiddenRef hidden = context.image().hidden({asked.id, index}); hidden && hidden->isQueue)
+      return {.whyNone = asked.name + " is trimmed so often that it counts as a queue"};
+  return {.ms = context.settings().restoreWindowMs};
 }
 
 }  // namespace mq::api

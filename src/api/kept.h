@@ -1,13 +1,12 @@
-// What the metadata says about deleted topics and records that are kept. Pure; the callers check access.
+// What the metadata says about deleted topics and records that are kept. The callers check access.
 #pragma once
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "admin/context.h"
 #include "admin/plans/effects.h"
-#include "config/broker_settings.h"
-#include "metadata/image.h"
 
 namespace mq::api {
 
@@ -29,10 +28,7 @@ std::vector<Kept> allKept(const metadata::Image& image, int64_t windowMs);
 // The deleted topics that had this name, oldest first.
 std::vector<Kept> keptTopicsNamed(const metadata::Image& image, std::string_view name, int64_t windowMs);
 
-enum class DeletedBy : uint8_t { topicDeletion, trim, settings };
-
 // For a deletion that is about to happen. `topic` is null for a change of the brokers' defaults.
-admin::RestoreWindow restoreWindowOf(const metadata::Image& image, const config::BrokerSettings& settings,
-                                     const metadata::Topic* topic, DeletedBy cause);
+admin::RestoreWindow restoreWindowOf(const admin::Context& context, const metadata::Topic* topic, bool isTrim = false);
 
 }  // namespace mq::api

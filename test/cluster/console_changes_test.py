@@ -68,6 +68,22 @@ def test_a_deletion_counts_the_present_records_and_names_the_groups(console):
     api.get("/topics/busy", status=404)
 
 
+def test_deleted_topics_and_records_are_restored(console):
+    api = console.api
+    for topic in "gone", "cut":
+        create(api, topic)
+        append(api, topic, 12)
+    api.delete("/topics/gone")
+    api.post("/topics/cut/trim", {"before_offset": 7})
+    console.go("deleted")
+    for topic, shown in ("gone", "1 partition"), ("cut", "7 offsets"):
+        console.main.get_by_role("row").filter(has_text=topic).get_by_role("button", name="Restore").click()
+        expect(console.card("Preview")).to_contain_text(shown)
+        console.confirm("Restore")
+        assert api.get(f"/topics/{topic}")["records"] == 12
+    expect(console.main).to_contain_text("Nothing is kept")
+
+
 def test_a_trim_deletes_the_previewed_offsets(console):
     api = console.api
     create(api, "cut", 2)

@@ -8,7 +8,7 @@ from support.cold_reads import damage_on_disk
 from support.node import Node, free_port
 from support.previews import agree
 from support.records import batch
-from support.tiered import (LOCAL, NOT_LEADER, OUT_OF_RANGE, STORAGE_ERROR, TIERED, TIMED_OUT, WITHIN, DirectoryStore, Reader, create,, erase
+from support.tiered import (LOCAL, NOT_LEADER, OUT_OF_RANGE, STORAGE_ERROR, TIERED, TIMED_OUT, WITHIN, DirectoryStore, Reader, create, erase,
                             expected, fill, metric, rows, send, settings, wait_tiered)
 from support.transactional import Producer
 from support.wire import eventually

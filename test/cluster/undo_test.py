@@ -10,6 +10,7 @@ from support.api_users import api_of, cluster_with_users, login_of
 from support.disk_clusters import create_on, two_brokers
 from support.links import create_link, target_node, wait_copied
 from support.node import Node
+from support.previews import agree
 from support.quorum import Quorum
 from support.records import batch
 from support.retention import starts, wait_for_starts
@@ -250,7 +251,7 @@ def test_namesakes_and_transactions():
         assert "retention.ms=-1" in node.mq("topic", "describe", "first").stdout
         assert eventually(lambda: (committed_offset(node, "g", "first"), committed_offset(node, "g", "t")) == (70, 0), WITHIN)
         assert f"producer {producer.id}" in restore(node, "t", f"--id={second}", "--as", "second").stderr
-        assert settled(node, [("second", 0)]) and visible(node, "second", 0) == [b"committed"]
+        assert eventually(lambda: settled(node, [("second", 0)]), WITHIN) and visible(node, "second", 0) == [b"committed"]
 
 
 def test_an_erasure_is_final_and_a_restore_names_the_loss():
@@ -282,6 +283,19 @@ def test_an_erasure_is_final_and_a_restore_names_the_loss():
         assert eventually(lambda: not store.files("*.log"), WITHIN)
         refusal(node, NOT_FOUND, "topic", "restore", "stored")
         refusal(node, NOT_FOUND, "topic", "erase-deleted", "mistyped", "--yes")
+
+
+def test_a_restore_and_an_erasure_act_on_what_they_have_shown():
+    with Node(*FAST) as node:
+        filled(node, "t")
+        trim(node, "t", 20)
+        assert agree(node, "mq topic erase-deleted t", lambda: trim(node, "t", 40)) == CONFLICT
+
+        def lose_some():
+            node.mq("topic", "erase-deleted", "t", "--yes")
+            trim(node, "t", 60)
+        assert agree(node, "mq topic restore t --since -10m --partial", lose_some) == CONFLICT
+        assert starts(node, "t") == [60]
 
 
 def test_what_is_never_kept_and_what_expires():
@@ -348,7 +362,7 @@ def test_only_a_user_with_alter_on_the_cluster_sees_what_is_kept():
 
         assert node.api.post("/deleted/t/restore", {"dry_run": True, "as": "other"})["readers"] == []
         asked = Terminal(sh, "mq topic restore t")
-        assert asked.agree() == 0 and "ACLs allow User:app to read it" in asked.text and "further deleted records" in asked.text, asked.text
+        assert asked.agree() == 0 and "ACLs allow User:app to read it" in asked.text, asked.text
         assert_reads(node, "t", 5)
 
 

@@ -243,17 +243,16 @@ std::vector<Effect> effectsOfDeletion(std::string_view topic) {
   return {};
 }
 
-void addWayBack(const std::optional<RestoreWindow>& window, std::vector<Effect>& effects) {
-  for (Effect& effect : effects) {
-    if (effect.kind != Effect::Kind::deletesRecords || (effect.isKept && !window)) continue;
-    if (effect.isKept && window->ms > 0)
-      effect.text += fmt::format("; 'mq topic restore' can undo that for up to {}",
-                                 humanDuration(static_cast<uint64_t>(window->ms)));
-    else if (effect.isKept && !window->whyNone.empty())
-      effect.text += "; this cannot be undone, because " + window->whyNone;
-    else
-      effect.text += "; this cannot be undone";
-  }
+std::string RestoreWindow::toString() const {
+  if (ms < 0) return "it is unknown whether that can be undone";
+  if (ms > 0) return "'mq topic restore' can undo that for up to " + humanDuration(static_cast<uint64_t>(ms));
+  return "that cannot be undone" + (whyNone.empty() ? "" : ", because " + whyNone);
+}
+
+void addWayBack(const RestoreWindow& window, std::vector<Effect>& effects) {
+  for (Effect& effect : effects)
+    if (effect.kind == Effect::Kind::deletesRecords)
+      effect.text += "; " + (effect.isKept ? window : RestoreWindow()).toString();
 }
 
 std::vector<std::string> textsOf(const std::vector<Effect>& effects) {

@@ -28,8 +28,10 @@ struct Effect {
 
 // How long a deletion can be taken back at most.
 struct RestoreWindow {
-  int64_t ms = 0;
+  int64_t ms = 0;            // -1: unknown
   std::string whyNone = {};  // a clause; empty if the broker cannot keep anything
+
+  std::string toString() const;  // a clause too
 };
 
 // The settings of a topic, or the defaults that brokers give to all topics, before a change.
@@ -55,8 +57,8 @@ struct Change {
 std::vector<Effect> effectsOf(const Change& change);
 // What the deletion of a topic loses besides its records.
 std::vector<Effect> effectsOfDeletion(std::string_view topic);
-// Says in each effect that deletes records whether it can be undone. nullopt: the window is unknown.
-void addWayBack(const std::optional<RestoreWindow>& window, std::vector<Effect>& effects);
+// Says in each effect that deletes records whether it can be undone.
+void addWayBack(const RestoreWindow& window, std::vector<Effect>& effects);
 std::vector<std::string> textsOf(const std::vector<Effect>& effects);
 
 // The settings on which effectsOf() depends. A change of others has no effect, and needs no look at the cluster.

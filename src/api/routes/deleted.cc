@@ -8,6 +8,7 @@
 #include "api/common_fields.h"
 #include "api/event_search.h"
 #include "api/kept_survey.h"
+#include "api/previewed.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
 
@@ -60,31 +61,17 @@ Reply getDeleted(Call& call) {
 
 // --- before a deletion
 
-Json restoreWindowRow(Call& call, const metadata::Topic* topic) {
-  const std::string& by = call.text("by");
-  const DeletedBy cause = by == "trim"       ? DeletedBy::trim
-                          : by == "settings" ? DeletedBy::settings
-                                             : DeletedBy::topicDeletion;
-  const admin::RestoreWindow window = visibleRestoreWindow(call, topic, cause);
-  return {{"topic", topic != nullptr ? Json(topic->name) : Json()},
-          {"restorable_ms", window.ms},
-          {"reason", nullIfEmpty(window.whyNone)}};
-}
-
-Reply getRestoreWindows(Call& call) {
-  Json items = Json::array();
-  if (!call.has("topic")) {
-    if (auto allowed = authorizeOnCluster(call, admin::Operation::describeConfigs); !allowed)
-      co_return allowed.failure();
-    items.push_back(restoreWindowRow(call, nullptr));
-    co_return Json{{"items", std::move(items)}};
-  }
+Reply getRestoreWindow(Call& call) {
+  admin::RestoreWindow window = restoreWindowOf(call.context, nullptr);
   for (const Json& name : call.at("topic")) {
     const auto topic = describableTopic(call, name.get_ref<const std::string&>());
     if (!topic) co_return topic.failure();
-    items.push_back(restoreWindowRow(call, topic->get()));
+    if (window.ms > 0) window = restoreWindowOf(call.context, topic->get(), call.flag("trim"));
   }
-  co_return Json{{"items", std::move(items)}};
+  if (call.at("topic").empty())
+    if (auto allowed = authorizeOnCluster(call, admin::Operation::describeConfigs); !allowed)
+      co_return allowed.failure();
+  co_return Json{{"restorable_ms", window.ms}, {"reason", nullIfEmpty(window.whyNone)}};
 }
 
 // --- erasing
@@ -124,6 +111,8 @@ Reply deleteKept(Call& call) {
   const int64_t windowMs = call.context.settings().restoreWindowMs;
   const std::optional<Kept> records = live ? keptRecordsOf(*image, *live, windowMs) : std::nullopt;
   if (records) result["items"].push_back(keptRow(*records));
+  if (auto same = checkSeen(call, jsonText(result["items"]), "What is kept has changed", result); !same)
+    co_return same.failure();
   if (call.isDryRun()) co_return std::move(result);
 
   Result<void> done;
@@ -158,16 +147,13 @@ constexpr Field kKeptListResult[] = {
     kTotalResult, kNextResult, kUnavailableResult};
 
 constexpr Field kRestoreWindowArguments[] = {
-    optional("topic", listOf(text(1, 249), 1, 1000), "The topics. Without any, those that use the brokers' defaults."),
-    optional("by", oneOf("deletion|trim|settings"), "What would delete the records.", R"("deletion")")};
-constexpr Field kRestoreWindowRow[] = {field("topic", text().orNull(), "The name of the topic."), kRestorableResult,
-                                       field("reason", text().orNull(), "Why it cannot.")};
-constexpr Field kRestoreWindowResult[] = {
-    field("items", listOf(object("RestoreWindow", kRestoreWindowRow)), "In the order of the request.")};
+    optional("topic", listOf(text(1, 249)), "The topics. Without any, those that use the brokers' defaults.", "[]"),
+    optional("trim", boolean(), "Whether the deletion is a trim, which is final in a queue.", "false")};
+constexpr Field kRestoreWindowResult[] = {kRestorableResult, field("reason", text().orNull(), "Why it cannot.")};
 
-constexpr Field kEraseArguments[] = {kTopicArgument, kKeptIdArgument, kDryRunArgument};
+constexpr Field kEraseArguments[] = {kTopicArgument, kKeptIdArgument, kSeenArgument, kDryRunArgument};
 constexpr Field kEraseResult[] = {field("items", listOf(object("Erased", kErasedRow)), "What was kept until now."),
-                                  kDryRunResult};
+                                  kSeenResult, kDryRunResult};
 
 constexpr Route kDeletedRoutes[] = {
     {.name = "deleted.list",
@@ -178,14 +164,14 @@ constexpr Route kDeletedRoutes[] = {
      .result = kKeptListResult,
      .isOnKafkaPort = true,
      .handle = getDeleted},
-    {.name = "deleted.windows",
-     .path = "/restore-windows",
+    {.name = "deleted.window",
+     .path = "/restore-window",
      .summary = "Show whether a deletion could be taken back, and for how long.",
      .needs = "Describe on each topic; without topics, DescribeConfigs on the cluster",
      .arguments = kRestoreWindowArguments,
      .result = kRestoreWindowResult,
      .isOnKafkaPort = true,
-     .handle = getRestoreWindows},
+     .handle = getRestoreWindow},
     {.name = "deleted.erase",
      .method = Method::remove,
      .path = "/deleted/{topic}",
@@ -198,15 +184,6 @@ constexpr Route kDeletedRoutes[] = {
 };
 
 }  // namespace
-
-admin::RestoreWindow visibleRestoreWindow(Call& call, const metadata::Topic* topic, DeletedBy cause) {
-  admin::Context& context = call.context;
-  admin::RestoreWindow window = restoreWindowOf(context.image(), context.settings(), topic, cause);
-  if (window.ms > 0 && topic != nullptr &&
-      !context.allows(call.principal, security::onTopic(admin::Operation::describeConfigs, topic->name)))
-    window.ms = context.settings().restoreWindowMs;
-  return window;
-}
 
 Co<Result<KeptSelection>> selectKept(Call& call) {
   if (auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();

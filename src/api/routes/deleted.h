@@ -12,9 +12,6 @@ inline constexpr Field kKeptIdArgument =
 inline constexpr Field kRestorableResult =
     field("restorable_ms", integer(0), "How long the deletion can be taken back at most; 0 if it cannot.");
 
-// A retention that is shorter than the window counts only for a principal who may see the topic's settings.
-admin::RestoreWindow visibleRestoreWindow(Call& call, const metadata::Topic* topic, DeletedBy cause);
-
 // What the arguments `topic` and `id` name.
 struct KeptSelection {
   metadata::TopicRef live;   // null: no such topic exists now

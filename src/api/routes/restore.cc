@@ -1,5 +1,6 @@
 // Restores a deleted topic, or the deleted records of a live one.
 #include <algorithm>
+#include <functional>
 #include <ranges>
 #include <set>
 
@@ -11,7 +12,7 @@
 #include "api/common_fields.h"
 #include "api/kept_survey.h"
 #include "api/metadata_change.h"
-#include "api/partition_offsets.h"
+#include "api/previewed.h"
 #include "api/records/leaders.h"
 #include "api/routes/deleted.h"
 #include "api/routes/tables.h"
@@ -23,14 +24,13 @@
 namespace mq::api {
 namespace {
 
-constexpr Duration kServedWithin = 10s;
-constexpr Duration kServedPollPause = 20ms;
 constexpr size_t kLossesNamed = 5;
 
 struct RestoredRow {
   int32_t partition = 0;
   std::optional<Offset> oldStart = std::nullopt, newStart = std::nullopt, end = std::nullopt;
   std::string missing = {};
+  std::vector<int64_t> abortedProducers = {};
 
   bool moves() const { return newStart < oldStart; }
 };
@@ -52,17 +52,18 @@ Json restoreResult(const Call& call, const std::string& name, const TopicId& id,
                                     {"old_start", number(row.oldStart)},
                                     {"new_start", number(row.newStart)},
                                     {"end", number(row.end)},
-                                    {"missing", nullIfEmpty(row.missing)}});
+                                    {"missing", nullIfEmpty(row.missing)},
+                                    {"aborted_producers", row.abortedProducers}});
   return result;
 }
 
-// A restore takes back only what was asked for, and the operator may have meant more.
-void mentionOlderDeletions(Call& call, const TopicId& id, Json& result) {
-  const metadata::Image& image = call.context.image();
-  const metadata::TopicRef topic = image.topic(id);
-  if (call.isDryRun() || topic == nullptr) return;
-  if (const auto kept = keptRecordsOf(image, *topic, call.context.settings().restoreWindowMs))
-    result["kept_since_ms"] = kept->first.value();
+// The old starts are left out, because retention may move them during a question.
+Result<void> checkRestoreSeen(const Call& call, Json& result) {
+  Json shown = result;
+  shown.erase("dry_run");
+  shown.erase("warnings");
+  for (Json& row : shown["partitions"]) row.erase("old_start");
+  return checkSeen(call, jsonText(shown), "What can be restored, or who may read it, has changed", result);
 }
 
 // --- the records of a live topic
@@ -130,42 +131,25 @@ std::string lossesText(const metadata::Topic& topic, const RestoredRows& rows) {
 // Why the metadata may not know of a deletion since that time. Empty: it would.
 std::string whyDeletionsAreUnknown(Call& call, const metadata::Topic& topic, WallMs since) {
   admin::Context& context = call.context;
-  const admin::RestoreWindow window = restoreWindowOf(context.image(), context.settings(), &topic, DeletedBy::trim);
+  const admin::RestoreWindow window = restoreWindowOf(context, &topic, /*isTrim=*/true);
   if (window.ms == 0) return fmt::format("Deleted records are not kept, because {}.", window.whyNone);
   const int64_t windowMs = context.settings().restoreWindowMs;
   if (context.shard().wallNow() - since <= windowMs) return "";
   return fmt::format("Records that were deleted more than {} ago are gone.", monitor::spanText(windowMs));
 }
 
-// Replaces the planned starts by those that the leaders serve.
-Co<void> confirmStarts(Call& call, metadata::TopicRef topic, RestoredRows& rows) {
-  Shard& shard = call.context.shard();
-  const Instant giveUpAt = shard.now() + kServedWithin / 2;
-  std::vector<RestoredRow*> open;
-  for (RestoredRow& row : rows)
-    if (row.moves()) open.push_back(&row);
-  while (!open.empty()) {
-    std::vector<int32_t> indexes;
-    indexes.reserve(open.size());
-    for (const RestoredRow* row : open) indexes.push_back(row->partition);
-    const std::vector<Result<LeaderStarts>> starts = co_await askLeaderStarts(call, topic, std::move(indexes));
-    std::vector<RestoredRow*> behind;
-    for (size_t i = 0; i < open.size(); ++i) {
-      RestoredRow& row = *open[i];
-      if (starts[i] && starts[i]->visible <= row.newStart) continue;
-      if (shard.now() < giveUpAt) {
-        behind.push_back(&row);
-      } else if (starts[i]) {
-        row.missing += fmt::format("{}the offsets {} to {} were deleted during the restore",
-                                   lacksRecords(row) ? "; " : "", *row.newStart, starts[i]->visible - 1);
-        row.newStart = starts[i]->visible;
-      } else {
-        row.missing += fmt::format("{}no leader confirmed the restore", lacksRecords(row) ? "; " : "");
-      }
-    }
-    open = std::move(behind);
-    if (!open.empty()) co_await shard.after(kServedPollPause);
-  }
+// A leader that is nearly full and cannot reach the controller removes hidden records by itself.
+Co<Result<void>> confirmStarts(Call& call, metadata::TopicRef topic, RestoredRows rows) {
+  std::erase_if(rows, std::not_fn(&RestoredRow::moves));
+  std::vector<int32_t> indexes;
+  std::ranges::transform(rows, std::back_inserter(indexes), &RestoredRow::partition);
+  const std::vector<Result<LeaderStarts>> starts = co_await askLeaderStarts(call, topic, std::move(indexes));
+  for (size_t i = 0; i < rows.size(); ++i)
+    if (!starts[i] || starts[i]->visible > rows[i].newStart)
+      co_return failure(Error::offsetOutOfRange,
+                        "The restore is committed, but no leader confirms that {}:{} starts at {}.", topic->name,
+                        rows[i].partition, *rows[i].newStart);
+  co_return Result<void>();
 }
 
 Co<Result<void>> lowerStarts(Call& call, metadata::TopicRef topic, const RestoredRows& rows) {
@@ -205,24 +189,21 @@ Reply restoreRecords(Call& call, const KeptSelection& selected) {
                       quoteShort(topic->name));
   const WallMs since(call.integer("since_ms"));
   const std::string whyUnknown = whyDeletionsAreUnknown(call, *topic, since);
-  RestoredRows rows = co_await planRecordsRestore(call, topic, since);
+  const RestoredRows rows = co_await planRecordsRestore(call, topic, since);
   if (rows.empty() && (!call.flag("if_deleted") || !whyUnknown.empty()))
     co_return nothingToRestore(selected, whyUnknown);
 
-  const bool moves = std::ranges::any_of(rows, &RestoredRow::moves);
-  const auto refuses = [&] { return std::ranges::any_of(rows, lacksRecords) && !call.flag("partial"); };
-  if (!call.isDryRun() && !rows.empty()) {
-    if (!moves) co_return failure(Error::offsetOutOfRange, "Nothing can be restored. {}", lossesText(*topic, rows));
-    if (refuses()) co_return failure(Error::policyViolation, "Records are missing. {}", lossesText(*topic, rows));
-    if (const Result<void> lowered = co_await lowerStarts(call, topic, rows); !lowered) co_return lowered.failure();
-    co_await whenBrokersCaughtUp(call);
-    co_await confirmStarts(call, topic, rows);
-    if (refuses())
-      co_return failure(Error::offsetOutOfRange, "The restore is incomplete. {}", lossesText(*topic, rows));
-  }
   Json result = restoreResult(call, topic->name, topic->id, /*isTopic=*/false, rows);
   if (!whyUnknown.empty()) result["warnings"].push_back(whyUnknown);
-  mentionOlderDeletions(call, topic->id, result);
+  if (auto same = checkRestoreSeen(call, result); !same) co_return same.failure();
+  if (call.isDryRun() || rows.empty()) co_return std::move(result);
+  if (std::ranges::none_of(rows, &RestoredRow::moves))
+    co_return failure(Error::offsetOutOfRange, "Nothing can be restored. {}", lossesText(*topic, rows));
+  if (std::ranges::any_of(rows, lacksRecords) && !call.flag("partial"))
+    co_return failure(Error::policyViolation, "Records are missing. {}", lossesText(*topic, rows));
+  if (const Result<void> lowered = co_await lowerStarts(call, topic, rows); !lowered) co_return lowered.failure();
+  co_await whenBrokersCaughtUp(call);
+  if (const Result<void> served = co_await confirmStarts(call, topic, rows); !served) co_return served.failure();
   co_return std::move(result);
 }
 
@@ -244,18 +225,22 @@ Json readersOf(admin::Context& context, const std::string& name) {
   return !policy.isOn || (!hasAcl && policy.allowEveryoneIfNoAcl) ? Json() : Json(readers);
 }
 
-// Returns how many partitions are still not served when the time is up.
-Co<size_t> awaitServing(Call& call, const std::string& name, size_t count) {
-  Shard& shard = call.context.shard();
-  const Instant giveUpAt = shard.now() + kServedWithin;
-  std::vector<TopicPartition> partitions;
-  for (int32_t index = 0; std::cmp_less(index, count); ++index) partitions.push_back({name, index});
-  while (true) {
-    const GatheredOffsets gathered = co_await gatherOffsets(call.service, partitions);
-    const auto left = std::ranges::count_if(gathered.partitions, [](const auto& offsets) { return !offsets; });
-    if (left == 0 || shard.now() >= giveUpAt) co_return static_cast<size_t>(left);
-    co_await shard.after(kServedPollPause);
+Reply restoreOrPlanTopic(Call& call, TopicId id, bool isDryRun) {
+  const admin::TopicRestore wanted{.id = id,
+                                   .name = call.has("as") ? call.text("as") : "",
+                                   .keepsAll = call.flag("keep_all"),
+                                   .acceptsLoss = call.flag("partial"),
+                                   .isDryRun = isDryRun};
+  const auto plan = co_await admin::restoreDeletedTopic(call.context, call.principal, wanted);
+  if (!plan) co_return plan.failure();
+  RestoredRows rows;
+  for (const controller::RestoredPartition& one : plan->partitions) {
+    rows.push_back({static_cast<int32_t>(rows.size()), std::nullopt, one.start, one.end, one.missing});
+    for (const auto& open : one.aborted) rows.back().abortedProducers.push_back(open.producer.value());
   }
+  Json result = restoreResult(call, plan->name, id, /*isTopic=*/true, rows);
+  result["readers"] = readersOf(call.context, plan->name);
+  co_return std::move(result);
 }
 
 Failure ambiguousName(const Call& call, const std::vector<Kept>& topics) {
@@ -274,36 +259,14 @@ Reply restoreTopic(Call& call, std::vector<Kept> topics) {
     co_return failure(Error::resourceNotFound, "The topic {} was deleted before that time.",
                       quoteShort(call.text("topic")));
   if (topics.size() > 1) co_return ambiguousName(call, topics);
-  const TopicId id = topics.front().id;
-  const admin::TopicRestore wanted{.id = id,
-                                   .name = call.has("as") ? call.text("as") : "",
-                                   .keepsAll = call.flag("keep_all"),
-                                   .acceptsLoss = call.flag("partial"),
-                                   .isDryRun = call.isDryRun()};
-  const Result<controller::RestorePlan> plan =
-      co_await admin::restoreDeletedTopic(call.context, call.principal, wanted);
-  if (!plan) co_return plan.failure();
-
-  RestoredRows rows;
-  Json aborted = Json::array();
-  for (const controller::RestoredPartition& partition : plan->partitions) {
-    const auto index = static_cast<int32_t>(rows.size());
-    rows.push_back(
-        {.partition = index, .newStart = partition.start, .end = partition.end, .missing = partition.missing});
-    for (const auto& open : partition.aborted)
-      aborted.push_back(
-          {{"partition", index}, {"producer_id", open.producer.value()}, {"first_offset", open.first.value()}});
+  if (call.isDryRun() || call.has("seen")) {
+    Result<Json> planned = co_await restoreOrPlanTopic(call, topics.front().id, /*isDryRun=*/true);
+    if (!planned) co_return planned.failure();
+    if (auto same = checkRestoreSeen(call, *planned); !same) co_return same.failure();
+    if (call.isDryRun()) co_return std::move(planned);
   }
-  Json result = restoreResult(call, plan->name, id, /*isTopic=*/true, rows);
-  result["aborted_transactions"] = std::move(aborted);
-  result["readers"] = readersOf(call.context, plan->name);
-  result["settings"] = Json::object();
-  for (const auto& [key, value] : plan->configs) result["settings"][key] = value;
-  if (call.isDryRun()) co_return std::move(result);
-  co_await whenBrokersCaughtUp(call);
-  if (const size_t left = co_await awaitServing(call, plan->name, rows.size()); left > 0)
-    result["warnings"].push_back(fmt::format("{} not served yet.", counted(left, "partition is", "partitions are")));
-  mentionOlderDeletions(call, id, result);
+  Result<Json> result = co_await restoreOrPlanTopic(call, topics.front().id, /*isDryRun=*/false);
+  if (result) co_await whenBrokersCaughtUp(call);
   co_return std::move(result);
 }
 
@@ -327,6 +290,7 @@ constexpr Field kRestoreArguments[] = {
     optional("keep_all", boolean(), "Turn the retention of a deleted topic off.", "false"),
     optional("partial", boolean(), "Restore what is left, although records are missing.", "false"),
     optional("if_deleted", boolean(), "Succeed if no records were deleted since `since_ms`.", "false"),
+    kSeenArgument,
     kDryRunArgument,
 };
 constexpr Field kRestoredPartitionRow[] = {
@@ -335,11 +299,8 @@ constexpr Field kRestoredPartitionRow[] = {
     field("new_start", integer().orNull(), "The start after it. Both are null if no leader reported them."),
     field("end", integer().orNull(), "The end, for a deleted topic."),
     field("missing", text().orNull(), "Which records do not come back, and why."),
-};
-constexpr Field kAbortedByRestoreRow[] = {
-    kPartitionArgument,
-    field("producer_id", integer(), "The producer of the transaction."),
-    field("first_offset", integer(), "Its first record in the partition."),
+    field("aborted_producers", listOf(integer()),
+          "Their transactions were open in a deleted topic, and are aborted. They may have committed in other topics."),
 };
 constexpr Field kRestoreResult[] = {
     field("topic", text(), "The name that the topic has after the restore."),
@@ -348,12 +309,9 @@ constexpr Field kRestoreResult[] = {
     field("complete", boolean(), "Whether nothing is missing. If not, a request without `partial` is refused."),
     field("partitions", listOf(object("RestoredPartition", kRestoredPartitionRow)),
           "The affected partitions, by number."),
-    optional("settings", mapOf(text()), "The own settings of a deleted topic after the restore."),
     optional("readers", listOf(text()).orNull(),
              "For a deleted topic, the principals that an ACL allows to read its name; null if everyone may."),
-    optional("aborted_transactions", listOf(object("AbortedByRestore", kAbortedByRestoreRow)),
-             "The transactions that were open in a deleted topic. They may have committed in other topics."),
-    optional("kept_since_ms", integer(), "Present if further records are kept. This `since_ms` restores them."),
+    kSeenResult,
     optional("warnings", listOf(text()), "Present if something needs attention."),
     kDryRunResult,
 };

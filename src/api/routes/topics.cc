@@ -266,7 +266,7 @@ Co<Result<void>> deleteNamedTopic(Call& call, std::string name, Json& result) {
 Reply deleteTopic(Call& call) {
   const std::string& name = call.text("topic");
   const metadata::TopicRef topic = call.context.image().topic(name);
-  const int64_t restorableMs = visibleRestoreWindow(call, topic.get(), DeletedBy::topicDeletion).ms;
+  const int64_t restorableMs = restoreWindowOf(call.context, topic.get()).ms;
   Json result = Json::object();
   const Result<void> deleted = co_await deleteNamedTopic(call, name, result);
   if (deleted.errorCode() == Error::unknownTopicOrPartition) co_return unknownTopic(name);

@@ -55,7 +55,6 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'txn.cc',
   'txn_change.cc',
   'user.cc',
-  'way_back.cc',
 ))
 
 plugin_templates = {}

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "cli/admin/topic_restore.h"
-#include "cli/admin/way_back.h"
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
@@ -256,13 +255,13 @@ int runDelete(const Arguments& arguments) {
     warnIfLinkCopiesAgain(client, name);
   }
   if (list.empty()) return outcome.exitCode();
-  const auto wayBack = [&] { return wayBackSentence(askRestoreWindows(client, foundNames, "deletion"), foundNames); };
+  const auto wayBack = [&] { return askRestoreWindow(client, foundNames).toString(); };
   if (arguments.has("dry-run")) {
     printLine("would delete " + list);
     complain(wayBack());
     return outcome.exitCode();
   }
-  if (!arguments.has("yes")) confirm(arguments, fmt::format("delete {} and all records? {}", list, wayBack()));
+  if (!arguments.has("yes")) confirm(arguments, fmt::format("delete {} and all records? ({})", list, wayBack()));
   auto response = deleteTopics(client, found);
   for (const auto& result : response.responses) {
     outcome.add(fmt::format("topic {}", quoteShort(result.name.value_or(""))), result.errorCode, result.errorMessage);

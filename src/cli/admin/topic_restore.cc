@@ -53,6 +53,7 @@ OutputJson callOrAdvise(RouteClient& routes, std::string route, OutputJson reque
   const std::string& message = result.failure().message;
   switch (result.errorCode()) {
     case Error::policyViolation: fail(exitConflict, "{} Nothing was changed; --partial restores the rest.", message);
+    case Error::operationNotAttempted:
     case Error::offsetOutOfRange: fail(exitConflict, "{}", message);
     case Error::topicAlreadyExists:
       fail(exitConflict, "{} Pass --as NAME for the deleted topic, or --since TIME for records of the present one.",
@@ -85,25 +86,18 @@ OutputJson restoreRequestOf(const Arguments& arguments) {
   return request;
 }
 
-void printSomeWarnings(const std::vector<std::string>& lines) {
+void warnOfRestore(const OutputJson& result) {
+  auto lines = result.value("warnings", std::vector<std::string>());
+  for (const OutputJson& row : result.at("partitions")) {
+    const std::string name = textIn(result, "topic") + ":" + textIn(row, "partition");
+    if (!row.at("missing").is_null()) lines.push_back(name + ": " + textIn(row, "missing"));
+    for (const OutputJson& producer : row.at("aborted_producers"))
+      lines.push_back(fmt::format(
+          "{}: the restore aborts the open transaction of producer {}, which may have committed in other topics", name,
+          producer.get<int64_t>()));
+  }
   for (const std::string& line : lines | std::views::take(kRestoreNotesMax)) printNote("warning: {}", line);
   if (lines.size() > kRestoreNotesMax) printNote("warning: and {} more; -J lists all", lines.size() - kRestoreNotesMax);
-}
-
-void warnOfRestore(const OutputJson& result) {
-  const std::string topic = textIn(result, "topic");
-  std::vector<std::string> losses, aborts;
-  for (const OutputJson& row : result.at("partitions"))
-    if (!row.at("missing").is_null())
-      losses.push_back(fmt::format("{}:{}: {}", topic, textIn(row, "partition"), textIn(row, "missing")));
-  for (const OutputJson& row : result.value("aborted_transactions", OutputJson::array()))
-    aborts.push_back(
-        fmt::format("{}:{}: the restore aborts the open transaction of producer {} from offset {}, which may "
-                    "have committed in other topics",
-                    topic, textIn(row, "partition"), textIn(row, "producer_id"), textIn(row, "first_offset")));
-  printSomeWarnings(losses);
-  printSomeWarnings(aborts);
-  printSomeWarnings(result.value("warnings", std::vector<std::string>()));
 }
 
 // "topic orders with 12 partitions", "500 offsets of clicks in 2 partitions"
@@ -128,11 +122,7 @@ std::string readersText(const OutputJson& plan) {
 void printRestoredPartitions(const Arguments& arguments, const OutputJson& result) {
   const bool isTopic = result.at("kind") == "topic";
   Table table({"PARTITION", isTopic ? "START" : "OLD START", isTopic ? "END" : "NEW START"}, {true, true, true});
-  for (OutputJson row : result.at("partitions")) {
-    row["topic"] = result.at("topic");
-    if (isTopic) row["aborted_transactions"] = OutputJson::array();
-    for (const OutputJson& open : result.value("aborted_transactions", OutputJson::array()))
-      if (open.at("partition") == row.at("partition")) row["aborted_transactions"].push_back(open);
+  for (const OutputJson& row : result.at("partitions")) {
     table.row({textIn(row, "partition"), textIn(row, isTopic ? "new_start" : "old_start"),
                textIn(row, isTopic ? "end" : "new_start")},
               jsonLine(row));
@@ -141,7 +131,7 @@ void printRestoredPartitions(const Arguments& arguments, const OutputJson& resul
 }
 
 int runRestoreTopic(const Arguments& arguments) {
-  const OutputJson request = restoreRequestOf(arguments);
+  OutputJson request = restoreRequestOf(arguments);
   DeletedClient routes(arguments);
   const bool isDryRun = arguments.has("dry-run"), asks = canAsk() && !arguments.has("yes");
   if (isDryRun || asks) {
@@ -154,6 +144,7 @@ int runRestoreTopic(const Arguments& arguments) {
       printNote("would restore {}; nothing was changed (--dry-run).{}", restoredText(plan), readersText(plan));
       return exitDone;
     }
+    request["seen"] = plan.at("seen");
     if (!plan.at("partitions").empty())
       confirm(arguments, fmt::format("restore {}?{}", restoredText(plan), readersText(plan)));
   }
@@ -163,9 +154,6 @@ int runRestoreTopic(const Arguments& arguments) {
   warnOfRestore(result);
   if (result.at("kind") == "records" && !result.at("partitions").empty())
     printNote("groups that have skipped these records do not go back by themselves; see: mq help group reset");
-  if (result.contains("kept_since_ms"))
-    printNote("further deleted records are kept; --since {} restores them",
-              isoTime(integerIn(result, "kept_since_ms")));
   return exitDone;
 }
 
@@ -177,11 +165,12 @@ std::string erasedText(const OutputJson& item) {
 }
 
 int runEraseDeleted(const Arguments& arguments) {
-  const OutputJson request = namedKeptTopic(arguments);
+  OutputJson request = namedKeptTopic(arguments);
   DeletedClient routes(arguments);
   const bool isDryRun = arguments.has("dry-run");
   if (!isDryRun && !arguments.has("yes")) {
     const OutputJson plan = callOrAdvise(routes, "deleted.erase", request, /*isDryRun=*/true);
+    request["seen"] = plan.at("seen");
     std::vector<std::string> items;
     for (const OutputJson& item : plan.at("items")) items.push_back(erasedText(item));
     if (items.empty()) items.push_back("whatever is left of the deletions from " + textIn(request, "topic"));

@@ -1,7 +1,7 @@
 // `mq topic trim|empty`: moving the start of partitions forward.
-#include "cli/admin/way_back.h"
 #include "cli/client/confirmation.h"
 #include "cli/client/failover.h"
+#include "cli/client/guard.h"
 #include "cli/client/offset_range.h"
 #include "cli/client/partition_admin.h"
 #include "cli/client/topic_layout.h"
@@ -109,14 +109,13 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
   if (plan.isDamaged) what = fmt::format("all records of the damaged partition {}", ranges.begin()->first);
   if (plan.isDamaged && wanted.begin()->second >= 0) what += fmt::format(" before offset {}", wanted.begin()->second);
   const auto wayBack = [&] {
-    if (plan.isDamaged) return wayBackSentence({{topic, {.whyNone = "the partition is damaged"}}}, {topic});
-    return wayBackSentence(askRestoreWindows(client, {topic}, "trim"), {topic});
+    return (plan.isDamaged ? admin::RestoreWindow() : askRestoreWindow(client, {topic}, /*isTrim=*/true)).toString();
   };
   Outcome outcome;
   if (arguments.has("dry-run")) {
-    printNote("would delete {}; nothing was changed (--dry-run). {}", what, wayBack());
+    printNote("would delete {} ({}); nothing was changed (--dry-run)", what, wayBack());
   } else if (plan.records > 0 || plan.isDamaged) {
-    if (!arguments.has("yes")) confirm(arguments, fmt::format("delete {}? {}", what, wayBack()));
+    if (!arguments.has("yes")) confirm(arguments, fmt::format("delete {}? ({})", what, wayBack()));
     wanted = deleteRecords(client, topic, {.topicId = id, .left = wanted}, outcome);
   }
   Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});

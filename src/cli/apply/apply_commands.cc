@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "admin/declarations/export.h"
-#include "cli/admin/way_back.h"
 #include "cli/apply/access_guards.h"
 #include "cli/apply/cluster_contents.h"
 #include "cli/apply/declaration_files.h"
@@ -137,14 +136,11 @@ std::vector<admin::Effect> effectsOfPlan(Client& client, const admin::ApplyPlan&
   return effects;
 }
 
-// Empty, or a blank and a sentence.
 std::string wayBackOfPrunedTopics(Client& client, const std::vector<const admin::Difference*>& changes) {
   std::vector<std::string> topics;
   for (const admin::Difference* change : changes)
     if (change->kind == "topic" && change->action == admin::Difference::Action::remove) topics.push_back(change->name);
-  if (topics.empty()) return "";
-  return fmt::format(" {} deleted. {}", counted(topics.size(), "topic is", "topics are"),
-                     wayBackSentence(askRestoreWindows(client, topics, "deletion"), topics));
+  return topics.empty() ? "" : fmt::format(" (it deletes topics; {})", askRestoreWindow(client, topics).toString());
 }
 
 // A deletion needs --yes in a script too.

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/admin/way_back.h"
+#include "cli/admin/route_client.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -59,11 +59,20 @@ std::vector<admin::Effect> effectsOfSettings(Client& client, const Resource& res
   return effects;
 }
 
+admin::RestoreWindow askRestoreWindow(Client& client, const std::vector<std::string>& topics, bool isTrim) try {
+  const Result<OutputJson> answer = tryRoute(client, "deleted.window", {{"topic", topics}, {"trim", isTrim}});
+  if (answer) return {answer->at("restorable_ms").get<int64_t>(), textIn(*answer, "reason", "")};
+  // Apache Kafka and older releases of mq lack the route, and keep nothing.
+  return {.ms =
+              answer.errorCode() == Error::unsupportedVersion || answer.errorCode() == Error::invalidRequest ? 0 : -1};
+} catch (const OutputJson::exception&) {
+  return {.ms = -1};
+}
+
 void addWayBack(Client& client, const std::string& topic, std::vector<admin::Effect>& effects) {
-  RestoreWindows windows;
-  if (std::ranges::any_of(effects, &admin::Effect::isKept))
-    windows = askRestoreWindows(client, topic.empty() ? std::vector<std::string>() : std::vector{topic}, "settings");
-  admin::addWayBack(windows.contains(topic) ? std::optional(windows[topic]) : std::nullopt, effects);
+  const bool asks = std::ranges::any_of(effects, &admin::Effect::isKept);
+  const auto topics = topic.empty() ? std::vector<std::string>() : std::vector{topic};
+  admin::addWayBack(asks ? askRestoreWindow(client, topics) : admin::RestoreWindow(), effects);
 }
 
 void warnOf(const std::vector<admin::Effect>& effects) {

@@ -14,6 +14,8 @@ config::Entry entryOf(const wire::DescribeConfigsResponse::DescribeConfigsResour
 // Reads the present settings only if the changes can have an effect. What cannot be read counts as unknown.
 std::vector<admin::Effect> effectsOfSettings(Client& client, const Resource& resource, const SettingChanges& changes);
 
+// The shortest window of these topics, or that of the brokers' defaults if there are none.
+admin::RestoreWindow askRestoreWindow(Client& client, const std::vector<std::string>& topics, bool isTrim = false);
 // Says in each effect whether it can be undone. `topic` is empty for the brokers' defaults.
 void addWayBack(Client& client, const std::string& topic, std::vector<admin::Effect>& effects);
 

@@ -1,7 +1,7 @@
 // The dialogs that change a topic.
 import { useRef } from "preact/hooks";
 import { mq } from "../lib/command.js";
-import { bytes, counted } from "../lib/format.js";
+import { bytes, counted, duration } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { go, link } from "../lib/router.js";
@@ -30,6 +30,9 @@ export function AddPartitions({ topic: { name, id, partitions } }) {
 /** @param {number} offsets Transaction markers and compacted records have offsets too. */
 const recordsIn = (offsets) => (offsets ? "up to " : "") + counted(offsets, "record");
 
+/** @param {{restorable_ms: number}} dryRun */
+const wayBack = ({ restorable_ms: ms }) => (ms ? `The screen Deleted can restore that for up to ${duration(ms)}.` : "It cannot be undone.");
+
 /** @typedef {Api.Result<"POST /topics/{topic}/trim">} Trim */
 
 /** @type {import("../ui/table.js").Column<Trim["partitions"][number]>[]} */
@@ -43,7 +46,7 @@ const trimmed = (trim) => (isDamaged(trim) ? "an unknown number of records" : re
 
 /** @param {Trim} trim */
 const showTrim = (trim) =>
-  html`<p><b>This would delete ${trimmed(trim)}.</b> Records that arrive meanwhile are kept.</p>
+  html`<p><b>This would delete ${trimmed(trim)}.</b> Records that arrive meanwhile are kept. ${wayBack(trim)}</p>
     <${PreviewTable} columns=${TRIM_COLUMNS} rows=${trim.partitions} />`;
 
 /** @param {Props} props */
@@ -106,7 +109,7 @@ export function DeleteTopic({ topic: { name, id } }) {
   const pin = (dryRun) => (takesLater ? { ...fields, seen: undefined } : hasChanged(dryRun) ? null : fields);
   /** @param {Deletion} dryRun */
   const showLosses = (dryRun) =>
-    html`<p><b>This deletes ${contentsOf(dryRun)}.</b> It cannot be undone.</p>
+    html`<p><b>This deletes ${contentsOf(dryRun)}.</b> ${wayBack(dryRun)}</p>
       <${Readers} topic=${name} />
       ${(takesLater || hasChanged(dryRun)) &&
         html`<${Notice}>The topic has changed since this dialog opened. A producer may still write to it.<//>

@@ -1,10 +1,12 @@
 // The table of screens. The key is the first segment of the link, and `item` shows the links that have more segments.
 import {
-  Activity, ArrowLeftRight, BellOff, Cable, Flame, Gauge, History, Layers, MemoryStick, Plug, Server, ShieldCheck, UserRound, UsersRound,
+  Activity, ArrowLeftRight, BellOff, Cable, Flame, Gauge, History, Layers, MemoryStick, Plug, Server, ShieldCheck, Trash2, UserRound,
+  UsersRound,
 } from "lucide";
 import { Acls } from "../screens/acls.js";
 import { Brokers } from "../screens/brokers.js";
 import { Client, Clients } from "../screens/clients.js";
+import { Deleted } from "../screens/deleted.js";
 import { Events } from "../screens/events.js";
 import { Group } from "../screens/group.js";
 import { Groups } from "../screens/groups.js";
@@ -28,6 +30,7 @@ export const SCREENS = {
   groups: { title: "Groups", icon: UsersRound, screen: Groups, item: Group },
   transactions: { title: "Transactions", icon: ArrowLeftRight, screen: Transactions },
   heat: { title: "Heat map", icon: Flame, screen: Heat },
+  deleted: { title: "Deleted", icon: Trash2, screen: Deleted },
   brokers: { heading: "Cluster", title: "Brokers", icon: Server, screen: Brokers },
   resources: { title: "Resources", icon: MemoryStick, screen: Resources },
   links: { title: "Links", icon: Cable, screen: Links, item: Link },
