@@ -238,15 +238,15 @@ constexpr Setting kLog[] = {
             "settings."},
     {.name = "log.restore.window.ms",
      .field = &kField<&B::restoreWindowMs>,
-     .change = Change::live,
      .min = 0,
+     .change = Change::live,
      .doc = "How long deleted topics and records are kept for mq topic restore. 0 keeps nothing, and erases what is "
             "kept. Give all nodes the same value, because that of the active controller applies."},
     {.name = "log.restore.disk.percent",
      .field = &kField<&B::restoreDiskPercent>,
-     .change = Change::live,
      .min = 0,
      .max = 100,
+     .change = Change::live,
      .doc = "While a disk is fuller than this, the oldest deleted topics and records on it are removed early. Up to 1% "
             "of the disk stays in use for them until the free space is below twice its minimum."},
     {.name = "log.restore.exclude",
