@@ -104,7 +104,7 @@ def test_the_undo_of_each_event_takes_its_accident_back(is_tiered):
         sh("mq topic delete t --yes")
         assert node.stop() == 0 and kept(node.start()) == [("t", "topic")]
         undo = last_undo(node, "t", "topic-deleted")
-        assert undo in refusal(node, NOT_FOUND, "explain", "topic", "t")
+        assert undo.partition(" -b ")[0] in refusal(node, NOT_FOUND, "explain", "topic", "t")
         sh(undo)
         assert_reads(node, "t")
         assert node.mq("config", "list", "-t", "t").stdout == described
@@ -153,7 +153,7 @@ def answers_after_deletions(node):
             seen += [reader.position(topic, time_ms)[::2] for time_ms in (-1, -2, -4, 0)]
             seen.append(node.api.request("GET", f"/topics/{topic}").json.get("records"))
             seen.append(node.mq("consume", topic, "-e", "-o", "@1970-01-02", "-f", r"%o\n", check=False).stdout)
-        seen += [worker.records(), [row["offset"] for row in node.api.get("/topics/jobs/records", partition=0, limit=1000)["items"]],
+        seen += [worker.records(), [row["offset"] for row in node.api.get("/topics/jobs/records", partition=0, limit=1000)["records"]],
                  [(row["topic"], row["lag"]) for row in rows(node, "group", "lag", "g")], reader.create_topic("gone", 1), starts(node, "gone")]
         assert eventually(lambda: committed_offset(node, "g", "gone") == -1, WITHIN)
     return seen
@@ -176,7 +176,7 @@ def test_a_link_and_a_restore_from_the_store_get_no_hidden_record():
                 assert_reads(target, "t", 55, 300)
             assert kept(source) == [("t", "records")]
         with Node(*store.arguments) as node:
-            restore_from_store(node)
+            restore_from_store(node, "t")
             assert starts(node, "t") == [55]
 
 
@@ -255,7 +255,7 @@ def test_namesakes_and_transactions():
 
 
 def test_an_erasure_is_final_and_a_restore_names_the_loss():
-    with DirectoryStore() as store, Node(*store.arguments, *FAST) as node:
+    with DirectoryStore() as store, api_node(*store.arguments, *FAST) as node:
         filled(node, "t")
         trim(node, "t", 50)
         [row], [disk] = rows(node, "topic", "list", "--deleted"), rows(node, "disk", "list")
@@ -354,7 +354,7 @@ def test_only_a_user_with_alter_on_the_cluster_sees_what_is_kept():
         assert app.post("/topics/t/trim", {"before_offset": 5})["restorable_ms"] == 24 * HOUR_MS
         assert "records-restorable" in node.api.causes("topic/t") and "records-restorable" not in app.causes("topic/t")
         asked = Terminal(sh, "mq topic delete t")
-        assert asked.agree() == 0 and "'mq topic restore' can undo that for up to 1 d" in asked.text, asked.text
+        assert asked.agree() == 0 and "'mq topic restore' can undo that for up to 24 h" in asked.text, asked.text
         for words in ("list", "--deleted"), ("restore", "t"), ("restore", "absent"), ("erase-deleted", "t", "--yes"):
             refusal(node, DENIED, "topic", *words, *login_of(node, "app"))
         for method, path, body in ("GET", "/deleted", None), ("POST", "/deleted/t/restore", {}), ("DELETE", "/deleted/t", None):

@@ -101,6 +101,17 @@ declare namespace Api {
     error: string | null;
     schema_id: number | null;
   }
+  interface Deleted {
+    bytes: number;
+    deleted_ms: number;
+    expires_ms: number;
+    id: string;
+    kind: "topic" | "records";
+    partitions: number;
+    since_ms: number;
+    tiered_bytes: number;
+    topic: string;
+  }
   interface Deletion {
     at_ms: number | null;
     bytes: number;
@@ -179,12 +190,21 @@ declare namespace Api {
     partition: number;
     topic: string;
   }
+  interface Erased {
+    deleted_ms: number;
+    expires_ms: number;
+    id: string;
+    kind: "topic" | "records";
+    partitions: number;
+    since_ms: number;
+    topic: string;
+  }
   interface Event {
     address: string | null;
     changes: List<EventChange>;
     details: { [key: string]: any };
     entry: number | null;
-    kind: "controller-elected" | "voters-changed" | "broker-started" | "broker-ready" | "broker-stopping" | "broker-fenced" | "broker-removed" | "topic-created" | "topic-deleted" | "partitions-added" | "config-changed" | "reassignment-began" | "reassignment-ended" | "leader-moved" | "leader-lost" | "unclean-election" | "isr-shrunk" | "isr-expanded" | "group-rebalanced" | "group-member-left" | "acl-changed" | "quota-changed" | "user-changed" | "feature-changed" | "quorum-changed" | "offsets-changed" | "group-deleted" | "member-removed" | "records-deleted" | "transaction-ended" | "replica-moved" | "disk-changed" | "tier-changed" | "link-changed" | "silence-changed" | "offsets-expired" | "transaction-expired";
+    kind: "controller-elected" | "voters-changed" | "broker-started" | "broker-ready" | "broker-stopping" | "broker-fenced" | "broker-removed" | "topic-created" | "topic-deleted" | "partitions-added" | "config-changed" | "reassignment-began" | "reassignment-ended" | "leader-moved" | "leader-lost" | "unclean-election" | "isr-shrunk" | "isr-expanded" | "group-rebalanced" | "group-member-left" | "acl-changed" | "quota-changed" | "user-changed" | "feature-changed" | "quorum-changed" | "offsets-changed" | "group-deleted" | "member-removed" | "records-deleted" | "transaction-ended" | "replica-moved" | "disk-changed" | "tier-changed" | "link-changed" | "silence-changed" | "offsets-expired" | "transaction-expired" | "topic-restored" | "records-restored" | "kept-erased" | "kept-evicted";
     principal: string | null;
     subject: string | null;
     summary: string;
@@ -367,6 +387,7 @@ declare namespace Api {
     free: number | null;
     full: boolean;
     id: string;
+    kept?: number | null;
     leaving: number;
     metadata: boolean;
     path: string;
@@ -570,6 +591,14 @@ declare namespace Api {
   interface ResourceHolder {
     amount: number;
     holder: string;
+  }
+  interface RestoredPartition {
+    aborted_producers: List<number>;
+    end: number | null;
+    missing: string | null;
+    new_start: number | null;
+    old_start: number | null;
+    partition: number;
   }
   interface SamplePoint {
     bytes_in_per_second: number;
@@ -889,6 +918,18 @@ declare namespace Api {
       arguments: { dry_run?: boolean; all?: boolean; cursor?: number; full?: boolean; link?: string; topics?: List<string>; };
       result: { cursor: number; done: boolean; dry_run: boolean; groups: List<string>; link: string | null; partitions: List<CutoverPartition>; progress: number; step: string | null; waiting: string | null; warnings: List<string>; };
     }
+    "GET /deleted": {
+      arguments: { contains?: string; limit?: number; after?: string; };
+      result: { items: List<Deleted>; next: string | null; total: number; unavailable_brokers: List<number>; };
+    }
+    "DELETE /deleted/{topic}": {
+      arguments: { topic: string; id?: string; seen?: string; dry_run?: boolean; };
+      result: { dry_run: boolean; items: List<Erased>; seen?: string; };
+    }
+    "POST /deleted/{topic}/restore": {
+      arguments: { topic: string; dry_run?: boolean; as?: string; id?: string; if_deleted?: boolean; keep_all?: boolean; partial?: boolean; seen?: string; since_ms?: number; };
+      result: { complete: boolean; dry_run: boolean; id: string; kind: "topic" | "records"; partitions: List<RestoredPartition>; readers?: List<string> | null; seen?: string; topic: string; warnings?: List<string>; };
+    }
     "GET /disks": {
       arguments: { broker?: number; };
       result: { items: List<LogDirectory>; unavailable_brokers: List<number>; };
@@ -898,7 +939,7 @@ declare namespace Api {
       result: { findings: List<DoctorFinding>; unavailable_brokers: List<number>; };
     }
     "GET /events": {
-      arguments: { kind?: List<"controller-elected" | "voters-changed" | "broker-started" | "broker-ready" | "broker-stopping" | "broker-fenced" | "broker-removed" | "topic-created" | "topic-deleted" | "partitions-added" | "config-changed" | "reassignment-began" | "reassignment-ended" | "leader-moved" | "leader-lost" | "unclean-election" | "isr-shrunk" | "isr-expanded" | "group-rebalanced" | "group-member-left" | "acl-changed" | "quota-changed" | "user-changed" | "feature-changed" | "quorum-changed" | "offsets-changed" | "group-deleted" | "member-removed" | "records-deleted" | "transaction-ended" | "replica-moved" | "disk-changed" | "tier-changed" | "link-changed" | "silence-changed" | "offsets-expired" | "transaction-expired">; subject?: string; topic?: string; partition?: number; since_ms?: number; until_ms?: number; limit?: number; after?: string; };
+      arguments: { kind?: List<"controller-elected" | "voters-changed" | "broker-started" | "broker-ready" | "broker-stopping" | "broker-fenced" | "broker-removed" | "topic-created" | "topic-deleted" | "partitions-added" | "config-changed" | "reassignment-began" | "reassignment-ended" | "leader-moved" | "leader-lost" | "unclean-election" | "isr-shrunk" | "isr-expanded" | "group-rebalanced" | "group-member-left" | "acl-changed" | "quota-changed" | "user-changed" | "feature-changed" | "quorum-changed" | "offsets-changed" | "group-deleted" | "member-removed" | "records-deleted" | "transaction-ended" | "replica-moved" | "disk-changed" | "tier-changed" | "link-changed" | "silence-changed" | "offsets-expired" | "transaction-expired" | "topic-restored" | "records-restored" | "kept-erased" | "kept-evicted">; subject?: string; topic?: string; partition?: number; since_ms?: number; until_ms?: number; limit?: number; after?: string; };
       result: { items: List<Event>; next: string | null; unavailable_brokers: List<number>; };
     }
     "GET /explain": {
@@ -1101,6 +1142,10 @@ declare namespace Api {
       arguments: { topics?: List<string>; away?: List<number>; to?: List<number>; replicas?: number; balance?: boolean; };
       result: { partitions: List<PlannedPartition>; summary: MoveSummary; };
     }
+    "GET /restore-window": {
+      arguments: { topic?: List<string>; trim?: boolean; };
+      result: { reason: string | null; restorable_ms: number; };
+    }
     "GET /session": {
       arguments: {  };
       result: { cluster: { id: string; metadata_current: boolean; name: string | null; } | null; listener: { address: string; name: string; sasl_mechanisms: List<string>; security_protocol: "PLAINTEXT" | "SSL" | "SASL_PLAINTEXT" | "SASL_SSL"; } | null; login_required: boolean; logins: List<"password" | "token" | "certificate">; node: number; principal: string | null; scram_mechanisms?: List<string>; version: string; };
@@ -1155,7 +1200,7 @@ declare namespace Api {
     }
     "DELETE /topics/{topic}": {
       arguments: { topic: string; topic_id?: string; seen?: string; dry_run?: boolean; };
-      result: { bytes?: number | null; dry_run: boolean; name: string; partitions?: number; records?: number | null; seen?: string; warnings?: List<string>; };
+      result: { bytes?: number | null; dry_run: boolean; name: string; partitions?: number; records?: number | null; restorable_ms: number; seen?: string; warnings?: List<string>; };
     }
     "GET /topics/{topic}": {
       arguments: { topic: string; lag?: boolean; };
@@ -1225,7 +1270,7 @@ declare namespace Api {
     }
     "POST /topics/{topic}/trim": {
       arguments: { topic: string; dry_run?: boolean; before_ms?: number; before_offset?: number; before_offsets?: List<{ offset: number; partition: number; }>; keep_records?: number; partitions?: List<number>; topic_id?: string; };
-      result: { dry_run: boolean; partitions: List<{ new_start: number; old_start: number; partition: number; }>; records: number; };
+      result: { dry_run: boolean; partitions: List<{ new_start: number; old_start: number; partition: number; }>; records: number; restorable_ms: number; };
     }
     "GET /transactions": {
       arguments: { contains?: string; state?: "Empty" | "Ongoing" | "PrepareCommit" | "PrepareAbort" | "CompleteCommit" | "CompleteAbort"; older_than_ms?: number; sort?: "id" | "state" | "timeout_ms" | "started_ms" | "coordinator"; descending?: boolean; limit?: number; after?: string; };
