@@ -651,6 +651,7 @@ class GroupsWorld {
       groups_->fetch(
           asked, stable, now(),
           [this](Result<Groups::FetchedGroup> result) {
+            if (!result) return print("fetch: {}", result.errorCode());
             if (result->topics.empty()) print("fetch: nothing");
             for (const auto& topic : result->topics)
               for (const auto& partition : topic.partitions) {

@@ -312,7 +312,8 @@ class KeptTopicRun {
     if (random_.chance(1, 3)) {
       co_await fleet_.ensureServing();
       co_await create(doomed_.name, {});
-      co_await KeyedWriter(*shard_, *client_, random_.fork(), doomed_.name).pad(3);
+      ClusterClient other(*shard_, {{anyHolder().node.host(), 9092}});  // ours knows later epochs under this name
+      co_await KeyedWriter(*shard_, other, random_.fork(), doomed_.name).pad(3);
       co_await commit(doomed_.name, 2000);
       ++marks["kept-namesake"];
       if (random_.chance(1, 2)) co_await deleteTopic(image().topic(doomed_.name)->id);
