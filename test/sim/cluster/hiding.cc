@@ -133,7 +133,8 @@ class HidingRun {
   // As `mq topic restore` and `mq topic erase-deleted` ask. Returns the refusal.
   Co<Result<void>> callRoute(std::string route, std::string moreArguments) {
     const std::string arguments = fmt::format(R"({{"topic":"{}"{}}})", kTopic, moreArguments);
-    KafkaClient client(*shard_, {fleet_.anyBroker().node.host(), 9092});
+    const Broker& any = fleet_.anyBroker();
+    KafkaClient client(*shard_, {(any.isServing() ? any : *fleet_.brokers[0]).node.host(), 9092});
     const auto reply =
         co_await client.call(wire::ExplainRequest{.subject = std::move(route), .arguments = asBytes(arguments)}, 0);
     if (reply.message.errorCode == Error::none) co_return Result<void>();
@@ -297,8 +298,14 @@ class HidingRun {
   }
 
   Co<void> erase() {
-    if (const Result<void> erased = co_await callRoute("deleted.erase", ""); !erased)
-      violated("erased-gone: {}", erased.failure().message);
+    // A broker that has just restarted may not be reached yet.
+    for (int attempt = 1;; ++attempt) {
+      const Result<void> erased = co_await callRoute("deleted.erase", "");
+      if (erased) break;
+      if (erased.errorCode() != Error::brokerNotAvailable || attempt == 10)
+        violated("erased-gone: {}", erased.failure().message);
+      co_await world.sleep(1s);
+    }
     co_await checkRemoved(start_);
   }
 
@@ -323,6 +330,7 @@ class HidingRun {
     disk.setCapacity(disk.used() / 92 * 100);
     co_await checkRemoved(start_);
     files->remove("/other");
+    files->syncDirectory("/");  // or a power loss brings it back
     co_await world.sleep(3s);
   }
 

@@ -289,8 +289,10 @@ class RemovalRun {
     co_await checkFollower();
     const size_t led = (co_await offsetsOf(leader())).size(), copied = (co_await offsetsOf(follower())).size();
     if (copied != led) violated("removal-followed: the follower has {} records of {}", copied, led);
+    co_await alter(metadata::ResourceType::broker, "", "log.restore.window.ms", random_.chance(1, 2) ? "0" : "5000");
     co_await set("retention.ms", "1");
     co_await expect("an expired partition without records in its files", [&] { return bytesOf(2) + bytesOf(3) == 0; });
+    co_await alter(metadata::ResourceType::broker, "", "log.restore.window.ms", kDay);
   }
 
   uint64_t bytesOf(int32_t node) {
