@@ -70,7 +70,7 @@ def test_a_replay_is_not_called_a_lack_of_members_and_a_new_topic_is_named():
         with ClassicMember(node, "g", "t").join() as member:
             sh("mq topic delete t --yes && mq topic create t")
             finding = concern(node, "/group/g", "offset-out-of-range", lambda: member.commit({0: 20_000}))
-            assert "topic t was deleted" in finding["change"] and "undo" not in finding, finding
+            assert "topic t was deleted" in finding["change"] and finding["undo"].startswith("mq topic restore --id"), finding
 
 
 def test_only_a_change_that_applies_is_blamed():
@@ -86,7 +86,7 @@ def test_only_a_change_that_applies_is_blamed():
         sh("mq topic create again && mq config set -t again max.message.bytes=800000 && mq topic delete again --yes")
         sh("mq topic create again -c max.message.bytes=1000 && mq config set --all-brokers message.max.bytes=900000")
         assert "change" not in refusal("again", 5000)
-        assert not [event for event in node.api.get("/explain/topic/again")["changes"] if "800000" in event["summary"] and event["undo"]]
+        assert not [event for event in node.api.get("/explain/topic/again")["changes"] if "800000" in event["summary"] and "config set" in (event["undo"] or "")]
 
         sh("mq topic create mixed -c retention.ms=1h && mq config set -t mixed max.message.bytes=1000 retention.ms=2h")
         sh("mq config set -t mixed retention.ms=90d")
@@ -104,7 +104,7 @@ def test_a_denial_follows_only_an_acl_of_its_operation():
 
 
 def test_lost_records_follow_a_retention_that_was_taken_back():
-    with api_node(*flags({**PATIENT, "log.retention.check.interval.ms": 200})) as node, Shell(node.address) as sh:
+    with api_node(*flags({**PATIENT, "log.retention.check.interval.ms": 200, "log.restore.window.ms": 0})) as node, Shell(node.address) as sh:
         sh("mq topic create t -c retention.ms=30d")
         append(node, "t", 0, 100, int(time.time() * 1000) - 7_200_000)
         sh("mq group seek g t=10 && mq config set -t t retention.ms=1h")
