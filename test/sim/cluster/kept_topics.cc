@@ -314,6 +314,9 @@ class KeptTopicRun {
       co_await create(doomed_.name, {});
       ClusterClient other(*shard_, {{anyHolder().node.host(), 9092}});  // ours knows later epochs under this name
       co_await KeyedWriter(*shard_, other, random_.fork(), doomed_.name).pad(3);
+      // A limit: a coordinator that has not heard of the deletion takes a commit by name for one of the old topic.
+      co_await expect("kept-progress: the coordinator's metadata stays behind",
+                      [&, offset = image().offset()] { return fleet_.metadata.appliedBy(NodeId(1)) >= offset; });
       co_await commit(doomed_.name, 2000);
       ++marks["kept-namesake"];
       if (random_.chance(1, 2)) co_await deleteTopic(image().topic(doomed_.name)->id);
