@@ -310,6 +310,7 @@ def test_tiers_and_plugins():
 
         # An upload that arrives after its topic was deleted is garbage.
         api.delete("/topics/t")
+        api.delete("/deleted/t")
 
         def collectable():
             with contextlib.suppress(FileNotFoundError):  # the deletion may still remove the folder

@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 import threading
+import time
 import unittest
 
 from support.compacted import put
@@ -123,7 +124,9 @@ def test_a_topic_is_deleted_while_another_program_takes_every_free_block():
         other = threading.Thread(target=keep_taking)
         other.start()
         try:
-            assert node.mq("topic", "trim", "t", "--before", "1", "--yes", check=False).returncode == 1
+            # Until the node notices the full disk, a trim only hides records, which needs no block.
+            assert any(node.mq("topic", "trim", "t", "--before", str(offset), "--yes", check=False).returncode == 1 or time.sleep(0.5)
+                       for offset in range(1, 20))
             assert eventually(lambda: "retention and trims cannot delete" in node.log(), 30), node.log()
             node.mq("topic", "delete", "t", "--yes")
             assert eventually(lambda: (files / "other").stat().st_size > taken + (2 << 20), 60), node.log()

@@ -50,7 +50,7 @@ def test_a_follower_with_a_larger_segment_size_keeps_no_more_than_its_leader():
     def prepare(number, node):
         node.arguments += settings(log_segment_bytes=(4 + number) * MIB // 4, log_retention_check_interval_ms=100, log_segment_delete_delay_ms=0)
 
-    with Quorum(3, *QUICK, prepare=prepare) as cluster:
+    with Quorum(3, *QUICK, *settings(log_restore_window_ms=0), prepare=prepare) as cluster:
         place(cluster[1], "t", [1, 2, 3], compression_type="producer", min_cleanable_dirty_ratio=0)
         for setting, kept in (f"retention.bytes={3 * MIB}", 5 * MIB), ("cleanup.policy=compact", 2 * MIB):
             write(cluster[1], 100, size=100_000)
