@@ -75,7 +75,7 @@ Reply answerKeptBytes(Call& call) {
     byTopic[one.id.topic].local += one.status->localBytes;
     if (one.isLeader) byTopic[one.id.topic].tiered += one.status->tieredBytes;
   }
-  for (const storage::KeptLog& log : call.context.disks().keptLogs()) byTopic[log.id.topic].local += log.bytes;
+  for (const storage::KeptLogInfo& log : call.context.disks().keptLogs()) byTopic[log.id.topic].local += log.bytes;
   Json items = Json::array();
   for (auto& [id, bytes] : byTopic) {
     bytes.topicId = id.toString();
@@ -94,7 +94,7 @@ Reply answerErasure(Call& call) {
     if (image->hidden({live->id, index})) ids.push_back({live->id, index});
   const std::vector<HiddenReplica> replicas = co_await readHiddenReplicas(call.context, std::move(ids));
 
-  bool isBusy = std::ranges::any_of(call.context.disks().keptLogs(), [&](const storage::KeptLog& log) {
+  bool isBusy = std::ranges::any_of(call.context.disks().keptLogs(), [&](const storage::KeptLogInfo& log) {
     return !image->keptTopic(log.id.topic) && !image->topic(log.id.topic);
   });
   std::vector<std::string> unknown;
@@ -156,7 +156,7 @@ Co<std::map<DiskIndex, uint64_t>> keptBytesByDisk(admin::Context& context) {
   auto pending = admin::onEachShard(context, &admin::Context::partitionsOf,
                                     [](replica::Partitions& partitions) { return partitions.hiddenBytes(); });
   std::map<DiskIndex, uint64_t> all;
-  for (const storage::KeptLog& log : context.disks().keptLogs()) all[log.disk] += log.bytes;
+  for (const storage::KeptLogInfo& log : context.disks().keptLogs()) all[log.disk] += log.bytes;
   for (auto& reading : pending) {
     const std::map<DiskIndex, uint64_t> part = co_await reading;
     for (const auto& [disk, bytes] : part) all[disk] += bytes;

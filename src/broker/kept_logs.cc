@@ -85,7 +85,7 @@ Co<std::vector<controller::KeptReport>> inspectKeptLogs(NodeParts& node, peer::K
 
 Co<void> sweepKeptLogs(NodeParts& node) {
   for (Tasks discards(node.first.log(), "disks-task-failed");;) {
-    for (const storage::KeptLog& log : node.disks->keptLogs())
+    for (const storage::KeptLogInfo& log : node.disks->keptLogs())
       if (!log.isLeaving && !isStillNeeded(*node.controller->image(), node.id, log.id))
         discards.add(node.disks->discardKept(log.disk, log.id, storage::Removal::topicDeleted));
     reportEvictedLogs(node);

@@ -49,7 +49,7 @@ Co<std::vector<KeptBytes>> gatherKeptBytes(NodeParts& node, DiskIndex disk) {
     for (const replica::HiddenSegment& segment : segments)
       all.push_back({true, segment.hiddenAt, segment.id, segment.end, segment.disk, segment.bytes});
   }
-  for (const storage::KeptLog& log : node.disks->keptLogs()) {
+  for (const storage::KeptLogInfo& log : node.disks->keptLogs()) {
     const auto topic = image->keptTopic(log.id.topic);
     if (topic && !log.isLeaving && !log.isSpared && log.bytes > 0)
       all.push_back({!topic->isShortLived(), topic->deleted, log.id, std::nullopt, log.disk, log.bytes});

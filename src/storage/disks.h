@@ -62,7 +62,7 @@ struct ReplicaOnDisk {
   bool isPlaced = true;  // false: it has never had records, and `disk` is the one that it will get
 };
 
-struct KeptLog {
+struct KeptLogInfo {
   TopicIdPartition id;
   DiskIndex disk = 0;
   uint64_t bytes = 0;
@@ -117,7 +117,7 @@ class Disks {
   void setAskLeaders(AskLeaders ask);
 
   // The logs of deleted topics (kept_folder.h), on the disks that are online.
-  std::vector<KeptLog> keptLogs() const;
+  std::vector<KeptLogInfo> keptLogs() const;
   // Recovers the topic's kept logs. With `spares`, none of them is evicted for a minute.
   kj::Promise<std::vector<KeptCopy>> inspectKept(TopicId topic, bool spares);
   // Resolves when the space is free, or the disk has failed. A log that is spared is not evicted.

@@ -54,7 +54,7 @@ Co<std::vector<KeptCopy>> Disks::State::inspectKept(TopicId topic, bool spares) 
   while (std::ranges::any_of(disks, hasOpenLog) && shard.now() < deadline) co_await shard.after(20ms);
 
   std::vector<kj::Promise<std::optional<KeptCopy>>> inspections;
-  for (const KeptLog& log : keptLogs()) {
+  for (const KeptLogInfo& log : keptLogs()) {
     if (log.id.topic != topic || keeperOf(log.id)->index != log.disk) continue;
     LogDirectory::State& directory = *disks[log.disk]->directory;
     auto inspected = detached<std::optional<KeptCopy>>(directory.tasks, directory.inspectKept(log.id, spares));
@@ -68,8 +68,8 @@ Co<std::vector<KeptCopy>> Disks::State::inspectKept(TopicId topic, bool spares) 
   co_return copies;
 }
 
-std::vector<KeptLog> Disks::State::keptLogs() const {
-  std::vector<KeptLog> logs;
+std::vector<KeptLogInfo> Disks::State::keptLogs() const {
+  std::vector<KeptLogInfo> logs;
   for (const auto& disk : disks) {
     if (!isUsable(*disk)) continue;
     for (const auto& [id, entry] : disk->directory->kept)
@@ -99,7 +99,7 @@ Co<void> Disks::State::keepRenamed(NameOf nameOf) {
   }
 }
 
-std::vector<KeptLog> Disks::keptLogs() const { return state_->keptLogs(); }
+std::vector<KeptLogInfo> Disks::keptLogs() const { return state_->keptLogs(); }
 kj::Promise<void> Disks::keepRenamed(NameOf nameOf) { return state_->keepRenamed(std::move(nameOf)); }
 
 kj::Promise<std::vector<KeptCopy>> Disks::inspectKept(TopicId topic, bool spares) {

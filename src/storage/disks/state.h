@@ -107,7 +107,7 @@ struct Disks::State {
 
   // --- kept.cc: the logs of deleted topics
   DiskParts* keeperOf(const TopicIdPartition& id) const;  // null: no disk that is online
-  std::vector<KeptLog> keptLogs() const;
+  std::vector<KeptLogInfo> keptLogs() const;
   Co<std::vector<KeptCopy>> inspectKept(TopicId topic, bool spares);
   Co<void> discardKept(DiskIndex disk, TopicIdPartition id, Removal how);
   Co<void> placeKept(TopicIdPartition id);  // a restored log is opened on the disk that has its folder

@@ -378,7 +378,7 @@ class KeptTopicRun {
       Broker& holder = broker(node);
       if (cutsPower) fleet_.takeDown(holder, true);
       if (cutsPower) continue;
-      for (const storage::KeptLog& log : holder.disks()->keptLogs())
+      for (const storage::KeptLogInfo& log : holder.disks()->keptLogs())
         if (log.id.topic == doomed_.id) holder.node.shard(0).spawn(holder.disks()->discardKept(log.disk, log.id));
     }
     co_await world.sleep(1s);
