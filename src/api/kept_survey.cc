@@ -18,7 +18,7 @@ inline constexpr auto kMembers<KeptBytes> = std::array{
 template <>
 inline constexpr auto kMembers<LeaderStarts> =
     std::array{member<&LeaderStarts::stored>("stored"), member<&LeaderStarts::visible>("visible"),
-               member<&LeaderStarts::retained>("retained")};
+               member<&LeaderStarts::retained>("retained"), member<&LeaderStarts::hasUnreported>("has_unreported")};
 
 namespace {
 
@@ -120,7 +120,8 @@ Reply answerLeaderStarts(Call& call) {
   std::map<int32_t, LeaderStarts> led;
   for (const HiddenReplica& one : replicas)
     if (one.isLeader && one.status)
-      led[one.id.partition] = {one.status->storedStart, one.status->visibleStart, one.status->retainedFrom};
+      led[one.id.partition] = {one.status->storedStart, one.status->visibleStart, one.status->retainedFrom,
+                               one.status->hasUnreported};
   const Json notLed =
       failureJson(failure(Error::notLeaderOrFollower, "Broker {} does not serve it.", call.context.node()));
   Json rows = Json::array();
@@ -194,7 +195,7 @@ Co<Result<void>> awaitErasure(Call& call, metadata::TopicRef live) {
 
 Co<std::vector<Result<LeaderStarts>>> askLeaderStarts(Call& call, metadata::TopicRef topic,
                                                       std::vector<int32_t> indexes) {
-  LeaderRequest request{.route = kLeaderStartsRoute, .limit = 3s, .patience = 8s};
+  LeaderRequest request{.route = kLeaderStartsRoute, .limit = 3s, .patience = 8s, .repeatsUnanswered = true};
   request.arguments["offset"] = call.context.image().offset();
   for (const int32_t index : indexes) request.partitions.emplace_back()["partition"] = index;
   const std::vector<Result<Json>> answers = co_await askLeaders(call, std::move(topic), std::move(request));

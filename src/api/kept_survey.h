@@ -33,6 +33,7 @@ Co<Result<void>> awaitErasure(Call& call, metadata::TopicRef live);
 
 struct LeaderStarts {
   Offset stored, visible, retained;  // as in replica::HiddenStatus
+  bool hasUnreported = false;
 };
 // One result for each index, from leaders that have this broker's metadata.
 Co<std::vector<Result<LeaderStarts>>> askLeaderStarts(Call& call, metadata::TopicRef topic,

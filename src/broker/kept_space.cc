@@ -34,78 +34,139 @@ bool isNearlyFull(const storage::DiskStatus& disk) {
          disk.shortage != storage::DiskShortage::none;
 }
 
-uint64_t bytesToFree(const storage::DiskStatus& disk, int32_t percent, bool copyWaits) {
-  if (isNearlyFull(disk)) return UINT64_MAX;
-  const uint64_t wanted = onePercentOf(disk.usage) * static_cast<uint64_t>(100 - percent);
-  return std::max(wanted - std::min(wanted, disk.usage.availableBytes), copyWaits ? onePercentOf(disk.usage) : 0);
+bool shareSpace(const storage::DiskStatus& one, const storage::DiskStatus& other) {
+  return one.index == other.index || (one.fileSystem != 0 && one.fileSystem == other.fileSystem);
 }
 
-Co<std::vector<KeptBytes>> gatherKeptBytes(NodeParts& node, DiskIndex disk) {
-  const metadata::ImageRef image = node.controller->image();
-  std::vector<KeptBytes> all;
-  for (uint32_t i = 0; i < node.partitions.size() && !image->allHidden().empty(); ++i) {
-    const std::vector<replica::HiddenSegment> segments =
-        co_await node.first.call(i, [partitions = node.partitions[i]] { return partitions->hiddenSegments(); });
-    for (const replica::HiddenSegment& segment : segments)
-      all.push_back({true, segment.hiddenAt, segment.id, segment.end, segment.disk, segment.bytes});
-  }
-  for (const storage::KeptLogInfo& log : node.disks->keptLogs()) {
-    const auto topic = image->keptTopic(log.id.topic);
-    if (topic && !log.isLeaving && !log.isSpared && log.bytes > 0)
-      all.push_back({!topic->isShortLived(), topic->deleted, log.id, std::nullopt, log.disk, log.bytes});
-  }
-  std::erase_if(all, [disk](const KeptBytes& kept) { return kept.disk != disk; });
-  std::sort(all.begin(), all.end());
-  co_return all;
+uint64_t totalOf(const std::vector<KeptBytes>& all) {
+  uint64_t bytes = 0;
+  for (const KeptBytes& kept : all) bytes += kept.bytes;
+  return bytes;
 }
 
-// Returns whether it has evicted anything.
-Co<bool> evictOldest(NodeParts& node, storage::DiskStatus disk, uint64_t wanted) {
-  const std::vector<KeptBytes> candidates = co_await gatherKeptBytes(node, disk.index);
-  const uint64_t spared = isNearlyFull(disk) ? 0 : onePercentOf(disk.usage);
-  uint64_t left = 0, freed = 0;
-  for (const KeptBytes& kept : candidates) left += kept.bytes;
-  std::vector<kj::Promise<void>> discarded;
-  for (const KeptBytes& kept : candidates) {
-    if (freed >= wanted || left - freed <= spared) break;
-    freed += kept.bytes;
-    if (!kept.hiddenEnd) {
-      discarded.push_back(node.disks->discardKept(kept.disk, kept.id).eagerlyEvaluate(nullptr));
-      continue;
+class KeptSpace {
+ public:
+  explicit KeptSpace(NodeParts& node) : node_(node) {}
+
+  // Storage is about to refuse something.
+  Co<bool> makeRoom(storage::Eviction asked) {
+    const std::vector<storage::DiskStatus> disks = node_.disks->status();
+    const auto disk = std::ranges::find(disks, asked.disk, &storage::DiskStatus::index);
+    if (disk == disks.end() || !isAnythingKept()) co_return isEvicting();
+    tellNearlyFull(disks);
+    const std::vector<KeptBytes> candidates = co_await gather(*disk, asked.moved);
+    // A move that fails anyway costs nothing that is kept.
+    if (!asked.moved || totalOf(candidates) >= asked.bytes)
+      co_await evictOldest(candidates, isNearlyFull(*disk) ? UINT64_MAX : asked.bytes, 0);
+    co_return isEvicting();
+  }
+
+  Co<void> check() {
+    const std::vector<storage::DiskStatus> disks = node_.disks->status();
+    tellNearlyFull(disks);
+    const std::vector<TopicIdPartition> copies = node_.disks->awaitingRoom();
+    if (copies.empty() || !isAnythingKept()) percentForCopies_ = 1;
+    if (!isAnythingKept() || (nearlyFull_.empty() && isEvicting())) co_return;
+    const metadata::ImageRef image = node_.controller->image();
+    const int32_t percent = controller::configOf(node_.id, node_.options.config, *image).settings().restoreDiskPercent;
+    for (auto disk = disks.begin(); disk != disks.end(); ++disk) {
+      if (std::any_of(disks.begin(), disk, [&](const auto& earlier) { return shareSpace(earlier, *disk); })) continue;
+      const uint64_t onePercent = onePercentOf(disk->usage), free = onePercent * static_cast<uint64_t>(100 - percent);
+      uint64_t wanted = free - std::min(free, disk->usage.availableBytes);
+      if (!copies.empty()) wanted = std::max(wanted, onePercent * percentForCopies_);
+      if (isNearlyFull(*disk)) wanted = UINT64_MAX;
+      if (wanted == 0) continue;
+      const std::vector<KeptBytes> candidates = co_await gather(*disk, std::nullopt);
+      co_await evictOldest(candidates, wanted, isNearlyFull(*disk) || !copies.empty() ? 0 : onePercent);
     }
-    const uint32_t owner = node.partitions[0]->shardOf(kept.id);
-    node.first.post(owner, [partitions = node.partitions[owner], id = kept.id, end = *kept.hiddenEnd] {
-      partitions->evict(id, end);
-    });
+    if (copies.empty()) co_return;
+    percentForCopies_ = std::min<uint64_t>(2 * percentForCopies_, 100);
+    if (isEvicting()) co_return;
+    // Nothing is left to evict here, but a copy shrinks by the hidden records that its leader has.
+    for (const TopicIdPartition& id : copies)
+      if (const metadata::HiddenRef hidden = image->hidden(id); hidden && hidden->isKept())
+        evictHidden(id, hidden->start);
   }
-  for (kj::Promise<void>& done : discarded) co_await kj::mv(done);
-  co_return freed > 0;
-}
+
+ private:
+  bool isAnythingKept() const {
+    const metadata::ImageRef image = node_.controller->image();
+    return !image->allHidden().empty() || !image->keptTopics().empty();
+  }
+  bool isEvicting() const { return node_.first.now() < evictionShowsAt_; }
+
+  void tellNearlyFull(const std::vector<storage::DiskStatus>& disks) {
+    std::set<DiskIndex> now;
+    for (const storage::DiskStatus& disk : disks)
+      if (isNearlyFull(disk)) now.insert(disk.index);
+    if (std::exchange(nearlyFull_, now) == now) return;
+    for (uint32_t i = 0; i < node_.partitions.size(); ++i)
+      node_.first.post(i, [partitions = node_.partitions[i], now] { partitions->setNearlyFull(now); });
+  }
+
+  // What is kept on the disk's file system, and of the `moved` replica, in the order of eviction.
+  Co<std::vector<KeptBytes>> gather(storage::DiskStatus disk, std::optional<TopicIdPartition> moved) {
+    const metadata::ImageRef image = node_.controller->image();
+    std::vector<KeptBytes> all;
+    for (uint32_t i = 0; i < node_.partitions.size() && !image->allHidden().empty(); ++i) {
+      const std::vector<replica::HiddenSegment> segments =
+          co_await node_.first.call(i, [partitions = node_.partitions[i]] { return partitions->hiddenSegments(); });
+      for (const replica::HiddenSegment& segment : segments)
+        all.push_back({true, segment.hiddenAt, segment.id, segment.end, segment.disk, segment.bytes});
+    }
+    for (const storage::KeptLogInfo& log : node_.disks->keptLogs()) {
+      const auto topic = image->keptTopic(log.id.topic);
+      if (topic && !log.isLeaving && !log.isSpared && log.bytes > 0)
+        all.push_back({!topic->isShortLived(), topic->deleted, log.id, std::nullopt, log.disk, log.bytes});
+    }
+    std::set<DiskIndex> sharing;
+    for (const storage::DiskStatus& other : node_.disks->status())
+      if (shareSpace(disk, other)) sharing.insert(other.index);
+    std::erase_if(all, [&](const KeptBytes& kept) { return !sharing.contains(kept.disk) && kept.id != moved; });
+    std::sort(all.begin(), all.end());
+    co_return all;
+  }
+
+  void evictHidden(const TopicIdPartition& id, Offset below) {
+    const uint32_t owner = node_.partitions[0]->shardOf(id);
+    node_.first.post(owner, [partitions = node_.partitions[owner], id, below] { partitions->evict(id, below); });
+  }
+
+  // The last `spared` bytes stay.
+  Co<void> evictOldest(std::vector<KeptBytes> candidates, uint64_t wanted, uint64_t spared) {
+    const uint64_t total = totalOf(candidates);
+    uint64_t freed = 0;
+    std::vector<kj::Promise<void>> discarded;
+    for (const KeptBytes& kept : candidates) {
+      if (freed >= wanted || total - freed <= spared) break;
+      freed += kept.bytes;
+      if (kept.hiddenEnd)
+        evictHidden(kept.id, *kept.hiddenEnd);
+      else
+        discarded.push_back(node_.disks->discardKept(kept.disk, kept.id).eagerlyEvaluate(nullptr));
+    }
+    if (freed == 0) co_return;
+    evictionShowsAt_ = node_.first.now() + kEvictionShowsWithin;
+    for (kj::Promise<void>& done : discarded) co_await kj::mv(done);
+    evictionShowsAt_ = node_.first.now() + kEvictionShowsWithin;
+  }
+
+  NodeParts& node_;
+  std::set<DiskIndex> nearlyFull_;  // as the shards know it
+  Instant evictionShowsAt_;
+  uint64_t percentForCopies_ = 1;  // of each disk, in the next step
+};
 
 }  // namespace
 
 Co<void> limitKeptSpace(NodeParts& node) {
-  std::set<DiskIndex> toldNearlyFull;
-  for (Instant evictAt = node.first.now();;) {
+  KeptSpace space(node);
+  kj::Canceler urgent;
+  node.disks->setEvict([&](const storage::Eviction& asked) { return urgent.wrap<bool>(space.makeRoom(asked)); });
+  KJ_DEFER(node.disks->setEvict(nullptr));
+  for (;;) {
     co_await nextTick(node.first, kKeptSpaceCheckedEvery);
-    const std::vector<storage::DiskStatus> disks = node.disks->status();
-    std::set<DiskIndex> nearlyFull;
-    for (const storage::DiskStatus& disk : disks)
-      if (isNearlyFull(disk)) nearlyFull.insert(disk.index);
-    for (uint32_t i = 0; i < node.partitions.size() && nearlyFull != toldNearlyFull; ++i)
-      node.first.post(i, [partitions = node.partitions[i], nearlyFull] { partitions->setNearlyFull(nearlyFull); });
-    toldNearlyFull = nearlyFull;
-
-    const metadata::ImageRef image = node.controller->image();
-    if (image->allHidden().empty() && image->keptTopics().empty()) continue;
-    if (nearlyFull.empty() && node.first.now() < evictAt) continue;
-    const int32_t percent = controller::configOf(node.id, node.options.config, *image).settings().restoreDiskPercent;
-    for (const storage::DiskStatus& disk : disks) {
-      const uint64_t wanted = bytesToFree(disk, percent, !node.disks->pausedCopies().empty());
-      if (wanted == 0) continue;
-      const bool hasEvicted = co_await evictOldest(node, disk, wanted);
-      if (hasEvicted) evictAt = node.first.now() + kEvictionShowsWithin;
-    }
+    co_await space.check();
   }
 }
 

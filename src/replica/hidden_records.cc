@@ -57,6 +57,7 @@ void HiddenRecords::setRecord(metadata::HiddenRef record, int64_t metadataOffset
   record_ = std::move(record);
   replica_.log_->setHiddenEnd(record_ ? record_->start : Offset(0));
   if (committedEnd() != committed) version_ = metadataOffset;
+  forgetReportedRemoval();
   if (expiry_ && end() >= expiry_->run.end) storage::noteDeletion(*replica_.log_, std::exchange(expiry_, {})->run);
   if (end() < before && replica_.storedStart() < before) storage::noteDeletion(*replica_.log_, std::nullopt);
   replica_.watcher_.startMoved(replica_);
@@ -75,16 +76,22 @@ void HiddenRecords::beginEpoch() {
   leadersEnd_ = removedBelow_ = Offset(0);
   leadersVersion_ = 0;
   expiry_.reset();
-  if (!replica_.isLeader())
-    unreported_.reset();
-  else if (mayHideByRetention() || unreported_)
-    replica_.watcher_.hides(replica_);
+  unreported_.reset();
+  if (!replica_.isLeader()) return;
+  if (const Offset end = replica_.log_->unreportedEnd(); end > Offset(0))
+    unreported_ = {{Offset(0), end}, HidingCause::trim};
+  forgetReportedRemoval();
+  if (mayHideByRetention() || unreported_) replica_.watcher_.hides(replica_);
 }
 
-void HiddenRecords::followLeader(Offset hiddenEnd, int64_t version) {
-  if (hiddenEnd == leadersEnd_ && version == leadersVersion_) return;
-  leadersEnd_ = hiddenEnd;
-  leadersVersion_ = version;
+void HiddenRecords::followLeader(const Followed& news) {
+  // A leader that lacks the start has not heard of this replica's trim either.
+  storage::Log& log = *replica_.log_;
+  const Offset own = log.unreportedEnd();
+  log.setUnreportedEnd(std::max(news.unreportedEnd, news.logStart < std::min(own, log.start()) ? own : Offset(0)));
+  if (news.hiddenEnd == leadersEnd_ && news.hiddenVersion == leadersVersion_) return;
+  leadersEnd_ = news.hiddenEnd;
+  leadersVersion_ = news.hiddenVersion;
   replica_.watcher_.startMoved(replica_);
   replica_.watcher_.durableHere(replica_);
 }
@@ -108,7 +115,8 @@ HiddenStatus HiddenRecords::status() const {
       .visibleStart = replica_.logStart(),
       .retainedFrom = stored,
       .localBytes = localBytes(),
-      .tieredBytes = bytesOfPart(static_cast<uint64_t>(head.bytes), {head.start, head.end}, {stored, end()})};
+      .tieredBytes = bytesOfPart(static_cast<uint64_t>(head.bytes), {head.start, head.end}, {stored, end()}),
+      .hasUnreported = reportableEnd() > committedEnd() && !(record_ && record_->isQueue)};
   if (!leads() || !replica_.settings_.cleanup.deletes || stored >= status.visibleStart) return status;
   storage::Log& log = *replica_.log_;
   if (!replica_.settings_.remoteStorage) {
@@ -154,6 +162,9 @@ Co<Result<Offset>> HiddenRecords::trim(Offset before, Duration patience) {
     const bool isRepair = co_await replica_.tier_->hasLostRecords(replica_, before).exclusiveJoin(kj::mv(unknown));
     keeps = !isRepair;
   }
+  // A hidden offset counts only up to the log's end, so a power cut must not take the records below it.
+  if (keeps && !replica_.lost(reign) && replica_.settings_.durability != config::Durability::fsync)
+    co_await replica_.log_->syncTo(before).catch_([](kj::Exception&&) {}).exclusiveJoin(shard_.after(patience / 2));
   if (keeps) co_await hideBelow(before, reign, shard_.now() + patience);
   if (const std::optional<Failure> lost = replica_.lost(reign)) co_return *lost;
   const Offset visible = replica_.logStart();
@@ -165,9 +176,10 @@ Co<Result<Offset>> HiddenRecords::trim(Offset before, Duration patience) {
         "and cannot be restored",
         replica_.name_, visible, before);
   }
-  const bool removesAny = before > replica_.storedStart();
+  if (before > replica_.storedStart() && replica_.settings_.cleanup.deletes)
+    noteRemoval({visible, before}, HidingCause::trim);
   const Result<Offset> removed = co_await replica_.removeRecords(before);
-  if (removed && removesAny) noteRemoved({visible, before}, HidingCause::trim);
+  if (unreported_ && leads()) replica_.watcher_.hides(replica_);
   co_return removed;
 }
 
@@ -185,11 +197,31 @@ Co<void> HiddenRecords::hideBelow(Offset before, uint64_t reign, Instant deadlin
     storage::noteDeletion(*replica_.log_, storage::DeletionRun{.at = shard_.wallNow(), .first = from, .end = before});
 }
 
-void HiddenRecords::noteRemoved(OffsetRange offsets, HidingCause cause) {
+void HiddenRecords::noteRemoval(OffsetRange offsets, HidingCause cause) {
   if (!leads() || replica_.watcher_.keptFor(replica_) == 0s) return;
   if (unreported_) offsets = {unreported_->offsets.first, std::max(offsets.end, unreported_->offsets.end)};
   unreported_ = {offsets, cause};
+  // The metadata already says that the trims of a queue are not kept.
+  if (record_ == nullptr || !record_->isQueue) replica_.log_->setUnreportedEnd(offsets.end);
   replica_.watcher_.hides(replica_);
+}
+
+// The removal may be under way, or have failed. A report of more than is gone would order the rest removed.
+Offset HiddenRecords::reportableEnd() const {
+  if (!unreported_) return Offset(0);
+  const auto [first, end] = unreported_->offsets;
+  const Offset gone = std::min(end, replica_.storedStart());
+  const Offset reported = record_ ? std::min(record_->removeBelow, epochEnd()) : Offset(0);
+  return gone > reported && (gone > first || gone == end) ? gone : Offset(0);
+}
+
+void HiddenRecords::forgetRemoval() {
+  unreported_.reset();
+  replica_.log_->setUnreportedEnd(Offset(0));
+}
+
+void HiddenRecords::forgetReportedRemoval() {
+  if (unreported_ && record_ && std::min(record_->removeBelow, epochEnd()) >= unreported_->offsets.end) forgetRemoval();
 }
 
 // --- retention
@@ -241,7 +273,7 @@ Offset HiddenRecords::removalGoal() const {
 Co<void> HiddenRecords::remove(Offset before, std::optional<HidingCause> unkept) {
   const std::shared_ptr<Partition> self = replica_.shared_from_this();
   const LeaderEpoch epoch = replica_.leaderEpoch_;
-  const Offset visible = replica_.logStart();
+  if (unkept) noteRemoval({replica_.logStart(), before}, *unkept);
   isRemoving_ = true;
   Result<Offset> removed = before;
   if (!replica_.settings_.remoteStorage || before > replica_.storedStart())
@@ -251,7 +283,6 @@ Co<void> HiddenRecords::remove(Offset before, std::optional<HidingCause> unkept)
     shard_.log().debug("retention", "{}: {}", replica_.name_, removed.failure().message);
     co_return;
   }
-  if (unkept) noteRemoved({visible, before}, *unkept);
   if (!leads() || replica_.leaderEpoch_ != epoch) co_return;
   removedBelow_ = std::max(removedBelow_, before);
   replica_.watcher_.hides(replica_);
@@ -266,11 +297,27 @@ void HiddenRecords::evictionAnswered(Offset below) {
   shard_.spawn(remove(below, HidingCause::trim));
 }
 
+// No other replica can repair them, and they would fail the health check and stop a move.
+void HiddenRecords::removeDamaged() {
+  if (isRemoving_ || replica_.replicationFactor() > 1 || replica_.settings_.remoteStorage) return;
+  Offset below(0);
+  for (const OffsetRange damage : replica_.damage())
+    if (damage.end <= end()) below = std::max(below, damage.end);
+  if (below <= replica_.storedStart()) return;
+  shard_.log().warning("records-not-kept",
+                       "{}: the deleted records below offset {} are removed, because some are damaged", replica_.name_,
+                       below);
+  shard_.spawn(remove(below, HidingCause::trim));
+}
+
 bool HiddenRecords::check(bool checksRetention) {
   if (replica_.isStopped() || !replica_.isLeader()) return false;
+  forgetReportedRemoval();
+  if (unreported_ && replica_.watcher_.keptFor(replica_) == 0s) forgetRemoval();
   if (leads() && !replica_.isCutOff_) {
     if (const Offset goal = removalGoal(); goal > removedBelow_ && !isRemoving_)
       shard_.spawn(remove(goal, std::nullopt));
+    if (leads()) removeDamaged();
     const bool isDue = std::exchange(isRetentionDue_, false) || checksRetention;
     if (leads() && mayHideByRetention() && (isDue || (former_ && isNearlyFull()))) applyRetention();
   }
@@ -287,9 +334,9 @@ std::optional<HiddenRecords::Proposal> HiddenRecords::proposal() const {
                 .epochEnd = epochEnd(),
                 .from = replica_.logStart()};
   const bool isQueue = record_ != nullptr && record_->isQueue;
-  if (unreported_ && (!isQueue || shard_.now() >= reportQueueAt_)) {
+  if (reportableEnd() > Offset(0) && (!isQueue || shard_.now() >= reportQueueAt_)) {
     next.from = unreported_->offsets.first;
-    next.to = unreported_->offsets.end;
+    next.to = reportableEnd();
     next.cause = unreported_->cause;
     next.isRemoved = true;
   } else if (!trims_.empty() && *trims_.rbegin() > next.from) {
@@ -311,8 +358,8 @@ void HiddenRecords::answered(const Proposal& proposal, Error error) {
   if (!leads()) return;
   const bool isRefused = error == Error::policyViolation || error == Error::kafkaStorageError;
   if (proposal.isRemoved) {
-    if (error != Error::none && !isRefused) return;
-    if (unreported_ && unreported_->offsets.end == proposal.to) unreported_.reset();
+    if (error == Error::policyViolation) forgetRemoval();
+    if (error != Error::none) return;
     reportQueueAt_ = shard_.now() + std::min(kQueueReportedEvery, replica_.watcher_.keptFor(replica_) / 4);
   } else if (proposal.cause == HidingCause::retention) {
     if (!expiry_ || expiry_->run.end != proposal.to || error == Error::requestTimedOut) return;

@@ -15,11 +15,13 @@
 namespace mq::replica {
 
 class Partition;
+struct Followed;
 
 struct HiddenStatus {
   Offset storedStart, visibleStart;
   Offset retainedFrom;  // of a leader: the present retention would delete the records below it again after a restore
   uint64_t localBytes = 0, tieredBytes = 0;  // of the hidden records; estimated where a segment also has others
+  bool hasUnreported = false;  // of a leader: visible records were removed, and the metadata does not show that yet
 };
 
 // A local segment that has only hidden records.
@@ -56,7 +58,7 @@ class HiddenRecords {
   int64_t version() const { return version_; }  // the metadata offset at which committedEnd() last changed
   int64_t awaitedVersion() const { return record_ != nullptr ? version_ : 0; }
   int64_t leadersVersion() const { return leadersVersion_; }
-  void followLeader(Offset end, int64_t version);
+  void followLeader(const Followed& news);
 
   // --- for the Hider
   // Does what is due. Returns false if nothing can become due without a call of Watcher::hides().
@@ -89,9 +91,14 @@ class HiddenRecords {
   Offset removalGoal() const;
   bool keepsTrim(Offset before) const;
   Co<void> hideBelow(Offset before, uint64_t reign, Instant deadline);
-  // These visible records were removed without being kept. The metadata is to say so, for a restore that misses them.
-  void noteRemoved(OffsetRange offsets, metadata::HidingStep::Cause cause);
+  // These visible records are about to be removed without being kept. The metadata is to say so, for a restore that
+  // misses them. Until then each replica stores the offset, and whichever leads reports it.
+  void noteRemoval(OffsetRange offsets, metadata::HidingStep::Cause cause);
+  Offset reportableEnd() const;  // of what is removed and unreported; 0: nothing
+  void forgetRemoval();
+  void forgetReportedRemoval();
   void applyRetention();
+  void removeDamaged();
   void removeExpired(const storage::DeletionRun& run);
   Co<void> remove(Offset before, std::optional<metadata::HidingStep::Cause> unkept);
 

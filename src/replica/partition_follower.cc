@@ -123,7 +123,7 @@ std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
     copiedCompactedEnd_ = std::max(copiedCompactedEnd_, news.compacted.end);
   }
   log().setCompactedEverywhere(std::max(news.compactedEverywhere, std::min(log().compactedEverywhere(), log().end())));
-  replica_.hidden_.followLeader(news.hiddenEnd, news.hiddenVersion);
+  replica_.hidden_.followLeader(news);
   leaderHighWatermark_ = news.highWatermark;
   leaderStart_ = news.logStart;
   if (news.bytes.empty()) {

@@ -107,6 +107,7 @@ Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, boo
   news.compacted = log().compactionDone();
   news.hiddenEnd = replica_.hidden_.committedEnd();
   news.hiddenVersion = replica_.hidden_.version();
+  news.unreportedEnd = log().unreportedEnd();
   news.segmentBase = log().segmentBaseOf(place.from);
   if (place.from >= log().end() || (bytesMax == 0 && !firstBatchWhole)) return news;
   Result<storage::LogSlice> slice = log().read(place.from, bytesMax, log().end(), firstBatchWhole, disk);

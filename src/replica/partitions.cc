@@ -194,6 +194,7 @@ void Partitions::followLinks() {
 }
 
 void Partitions::followHidden(const metadata::Delta& delta) {
+  logs_.setKeeping(!image_->allHidden().empty() || !image_->keptTopics().empty());
   for (const TopicIdPartition& id : delta.hidden)
     if (Partition* partition = find(id)) partition->hidden().setRecord(image_->hidden(id), image_->offset());
   for (const TopicId& topic : delta.formerRetentions) {

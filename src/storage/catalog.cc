@@ -9,8 +9,8 @@ namespace mq::storage {
 namespace {
 
 constexpr std::array<std::string_view, Catalog::kColumns> kColumnFiles = {
-    "cleaner-offset-checkpoint", "log-start-offset-checkpoint", "recovery-point-offset-checkpoint",
-    "high-watermark-checkpoint", "compacted-everywhere-checkpoint"};
+    "cleaner-offset-checkpoint", "log-start-offset-checkpoint",     "recovery-point-offset-checkpoint",
+    "high-watermark-checkpoint", "compacted-everywhere-checkpoint", "unreported-trim-checkpoint"};
 constexpr std::string_view kListFile = "partitions";
 constexpr std::string_view kOffsetsFile = "offsets";
 constexpr uint32_t kAllColumns = (1U << Catalog::kColumns) - 1;

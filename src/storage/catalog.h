@@ -37,8 +37,8 @@ class Catalog {
   // In the order of writing; the list comes last. A cleaner offset that is too high would hide records from compaction
   // after a truncation. A listed partition without its log start would show deleted records. A recovery point that
   // outlived its partition would make the next log of that name look damaged.
-  enum Column : uint8_t { cleaned, logStart, recoveryPoint, highWatermark, compactedEverywhere };
-  static constexpr size_t kColumns = 5;
+  enum Column : uint8_t { cleaned, logStart, recoveryPoint, highWatermark, compactedEverywhere, unreported };
+  static constexpr size_t kColumns = 6;
   using List = std::map<TopicPartition, TopicId>;
 
   // A directory with at least `journalFrom` partitions uses the journal.
@@ -64,7 +64,7 @@ class Catalog {
   void copyFrom(const Catalog& other, const TopicPartition& name, const TopicId& topic);  // lists it, with all offsets
   void remove(const TopicPartition& name, const TopicId& topic);  // from the list and from every column
 
-  // The last two columns are keyed by topic id, the others by topic name as in Kafka. A missing entry is offset 0.
+  // The last three columns are keyed by topic id, the others by topic name as in Kafka. A missing entry is offset 0.
   Offset get(Column column, const TopicPartition& name, const TopicId& topic) const;
   void set(Column column, const TopicPartition& name, const TopicId& topic, Offset offset);
   void erase(Column column, const TopicPartition& name, const TopicId& topic);

@@ -86,6 +86,15 @@ struct MoveStatus {
 using LeaderSizes = std::map<TopicIdPartition, std::optional<uint64_t>>;
 using AskLeaders = std::function<kj::Promise<LeaderSizes>(std::vector<TopicIdPartition>)>;
 
+// A write or a move lacks this many bytes on the disk.
+struct Eviction {
+  DiskIndex disk = 0;
+  uint64_t bytes = 0;
+  std::optional<TopicIdPartition> moved = std::nullopt;  // its hidden records need not move either
+};
+// Begins to remove deleted topics and hidden records. Returns whether free space is to be expected.
+using Evict = std::function<kj::Promise<bool>(Eviction)>;
+
 // Whether an item of cordoned.log.dirs is this absolute and normal path, however it is spelled.
 bool namesDisk(std::string_view item, std::string_view path);
 // A mistyped path would cordon nothing. `paths` is log.dirs, or else data.dir.
@@ -112,9 +121,11 @@ class Disks {
   // The replicas on disks that are not online. Before settleUnknown(), some may no longer be assigned to the node.
   std::vector<TopicIdPartition> away() const;
   std::vector<TopicIdPartition> replicasOn(DiskIndex disk) const;  // sorted; empty with one directory
-  std::vector<TopicIdPartition> withoutDisk() const;  // sorted: the replicas without files, while no disk is online
-  std::vector<TopicPartition> pausedCopies() const;   // replicas that do not catch up, because no disk has room
+  std::vector<TopicIdPartition> withoutDisk() const;   // sorted: the replicas without files, while no disk is online
+  std::vector<TopicPartition> pausedCopies() const;    // replicas that do not catch up, because no disk has room
+  std::vector<TopicIdPartition> awaitingRoom() const;  // those of them that have no move in sight, and refills
   void setAskLeaders(AskLeaders ask);
+  void setEvict(Evict evict);  // it is called before a write or a move is refused for lack of space; null: nothing is
 
   // The logs of deleted topics (kept_folder.h), on the disks that are online.
   std::vector<KeptLogInfo> keptLogs() const;

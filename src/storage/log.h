@@ -280,6 +280,8 @@ class Log final {
   void withdrawPending(const Failure& why);
   // Resolves once durableEnd() >= end. Rejects when the log goes offline, is truncated below `end`, or is removed.
   kj::Promise<void> whenDurable(Offset end);
+  // Syncs the records below `end`, whatever the durability is. It also ends if the log stops or goes offline.
+  kj::Promise<void> syncTo(Offset end);
 
   // The records of [from, upTo), as whole batches of one segment, at most bytesMax of them; with atLeastOne the first
   // batch even if it is larger. No bytes when from == min(upTo, end()), and, with Disk::avoid, when the segment's
@@ -324,6 +326,10 @@ class Log final {
   kj::Promise<Result<Offset>> deleteRecordsTo(Offset offset);
   // Clients have seen the records below this offset deleted already, so their removal frees the space at once.
   void setHiddenEnd(Offset end);
+  // A trim to this offset has kept nothing, and the cluster's metadata may not say so yet; 0: none. It is durable no
+  // later than the next start is.
+  Offset unreportedEnd() const;
+  void setUnreportedEnd(Offset end);
   // Cuts everything at or above `offset` (a follower whose log diverged). Appends called later wait for it.
   kj::Promise<Result<void>> truncateTo(Offset offset, Removed removed = Removed::discard);
   // Throws everything away and begins anew at `offset` (a follower that is wholly behind its leader's start).

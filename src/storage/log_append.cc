@@ -91,7 +91,18 @@ bool LogAppender::mayQueue(const AppendEntry& pending) {
     log_.retryLater(LogOp::append);
     return false;
   }
-  return isEndLoaded();
+  return isEndLoaded() && hasRoomFor(pending.stored.size());
+}
+
+bool LogAppender::hasRoomFor(uint64_t bytes) {
+  if (isAwaitingRoom_) return false;
+  if (log_.home->takeRoom(bytes)) return true;
+  isAwaitingRoom_ = true;
+  log_.tasks.add(log_.home->checkSpace(bytes).then([this] {
+    isAwaitingRoom_ = false;
+    pump();
+  }));
+  return false;
 }
 
 // The files of a log that was idle may have left the page cache, and an append would read their ends on the loop.

@@ -95,6 +95,7 @@ class LogAppender {
   Obstacle rollIfSynced();
   bool mayQueue(const AppendEntry& pending);
   bool isEndLoaded();
+  bool hasRoomFor(uint64_t bytes);
   void check(AppendEntry& pending);
   void checkCopied(AppendEntry& pending);
   void sequence(Pending pending);
@@ -133,6 +134,7 @@ class LogAppender {
   bool endsTurn_ = false;  // endTurn() will be called
   bool isCold_ = false;
   bool isLoadingEnd_ = false;
+  bool isAwaitingRoom_ = false;
   Instant endLoadedAt_;
   bool mayDefer_ = true;  // all that is queued
   bool hasDirectory_;

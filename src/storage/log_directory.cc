@@ -50,6 +50,15 @@ kj::Promise<void> LogDirectory::State::storeCleaned(TopicPartition name, Offset 
   return stored();
 }
 
+// No line is left behind, because older releases do not know the column.
+void LogDirectory::State::noteUnreported(const TopicPartition& name, const TopicId& topic, Offset end) {
+  if (end > Offset(0))
+    catalog.set(Catalog::unreported, name, topic, end);
+  else
+    catalog.erase(Catalog::unreported, name, topic);
+  noteOffsets({});
+}
+
 kj::Promise<void> LogDirectory::State::storeOffsets(const std::vector<MovedOffsets>& moved) {
   for (const auto& [name, topic, offsets] : moved) {
     if (!catalog.isListed(name, topic)) continue;  // deleted meanwhile

@@ -11,8 +11,9 @@
 //   cleaner-offset-checkpoint         how far compacted logs are compacted; without it that begins anew
 //   high-watermark-checkpoint         by topic id; written with the durable marks
 //   compacted-everywhere-checkpoint   by topic id; see Log::compactedEverywhere()
-//   offsets                           the five files above once more, with a checksum
-//   partitions.journal                recent changes to the seven files above (catalog.h)
+//   unreported-trim-checkpoint        by topic id; see Log::unreportedEnd()
+//   offsets                           the six files above once more, with a checksum
+//   partitions.journal                recent changes to the eight files above (catalog.h)
 //   journal/                          recent appends of all logs, until their segments are synced (journal/journal.h)
 //   clean-shutdown                    after a clean stop, with the catalog's fingerprint; a start removes it first
 //   reserve                           space that is given up when the disk is full at start
@@ -204,6 +205,8 @@ class LogShard {
   // Closes such a log and keeps its files, so that open() recovers it again.
   kj::Promise<void> forget(TopicPartition name, TopicId topic);
 
+  // Whether the disks may hold deleted topics or hidden records. Appends then wait for their eviction (Evict).
+  void setKeeping(bool isKeeping);
   bool writable() const;       // false if a disk is at its free-space floor
   bool refusesWrites() const;  // that, or a write found no space within the last seconds
   bool refusesWrites(DiskIndex disk) const;

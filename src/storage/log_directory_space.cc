@@ -18,6 +18,8 @@ uint64_t LogDirectory::State::reserveBytes(const DiskSpace& now) const {
 void LogDirectory::State::judgeSpace() {
   const uint64_t floor = floorBytes(space);
   copyRoom.measured(space.available - std::min(space.available, floor));
+  appendShare.store(space.available / 4 / std::max<size_t>(members.size(), 1), std::memory_order_relaxed);
+  judgements.fetch_add(1, std::memory_order_release);
   const bool wasBelow = shortage != DiskShortage::none;
   // Back a little above the floor, so that the state does not flicker around it.
   const bool isBelow = space.available < (wasBelow ? floor + floor / 8 : floor);
@@ -43,18 +45,43 @@ void LogDirectory::State::judgeSpace() {
   }
 }
 
+Co<void> LogDirectory::State::measureSpace() {
+  space = co_await shard.run(Pool::read, [&files = shard.files(), path = options.path] { return files.space(path); });
+}
+
+// Hidden records go only with the controller's consent. So the verdict waits for them, unless that has just failed.
+Co<void> LogDirectory::State::makeRoom(uint64_t wanted) {
+  constexpr Duration kAwaitedAgainAfter = 10s;
+  const uint64_t needed = (floorBytes(space) > 0 ? floorBytes(space) : space.total / 100) + 2 * wanted;
+  if (!evict || space.available >= needed || shortage != DiskShortage::none || shard.now() < awaitsEvictionFrom)
+    co_return;
+  const Instant deadline = shard.now() + kEvictionAwaitedFor;
+  const bool isEvicting = co_await evict(needed - space.available);
+  if (!isEvicting) co_return;
+  co_await measureSpace();
+  while (space.available < needed && shard.now() < deadline) {
+    co_await shard.after(kIntervalMin);
+    co_await measureSpace();
+  }
+  if (space.available < needed) awaitsEvictionFrom = shard.now() + kAwaitedAgainAfter;
+}
+
+Co<void> LogDirectory::State::checkSpace(uint64_t wanted) {
+  co_await measureSpace();
+  // Before the survey, the folder of a restored topic may still wait for its log to open.
+  if (surveyed && isNearlyFull() && co_await evictAllKept()) co_await measureSpace();
+  co_await makeRoom(wanted);
+  tellJournalSpace();
+  judgeSpace();
+}
+
 Co<void> LogDirectory::State::watchSpace() {
   bool failing = false;
   while (!offline) {
     try {
-      const auto measure = [&files = shard.files(), path = options.path] { return files.space(path); };
-      space = co_await shard.run(Pool::read, measure);
-      // Before the survey, the folder of a restored topic may still wait for its log to open.
-      if (surveyed && isNearlyFull() && co_await evictAllKept()) space = co_await shard.run(Pool::read, measure);
+      co_await checkSpace(0);
       failing = false;
-      tellJournalSpace();
       uint64_t floor = floorBytes(space);
-      judgeSpace();
       if (shortage != DiskShortage::none && tuning.trim)
         co_await trim(floor + floor / 8 - std::min(space.available, floor));
       uint64_t reserve = reserveBytes(space);

@@ -29,6 +29,8 @@ class ShardLogs;
 inline constexpr std::string_view kCleanFile = "clean-shutdown";
 inline constexpr std::string_view kCleanVersion = "1\n";  // older releases write only this line
 
+inline constexpr Duration kEvictionAwaitedFor = 3s;
+
 // What a LogShard needs to know to open a partition.
 struct OpenTicket {
   bool files = false;   // there may be some
@@ -39,6 +41,7 @@ struct OpenTicket {
   StoredOffsets offsets;
   Offset start{0};
   Offset cleanedTo{0};
+  Offset unreportedEnd{0};
   ReplayedTail replayed;
 };
 
@@ -80,10 +83,12 @@ struct LogDirectory::State {
   Co<Result<Offset>> trimDamaged(TopicPartition name, TopicId topic, Offset start);
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
+  void noteUnreported(const TopicPartition& name, const TopicId& topic, Offset end);
   kj::Promise<void> storeOffsets(const std::vector<MovedOffsets>& moved);
   void noteOffsets(const std::vector<MovedOffsets>& moved);  // as storeOffsets(), but nobody waits
   void goOffline(const std::string& reason);
   void wakeJournal();
+  Co<void> checkSpace(uint64_t wanted);  // measures, makes room for a write of that size, and judges
 
   // --- for Disks
   Co<bool> isForeign(TopicPartition name, TopicId topic);
@@ -131,6 +136,8 @@ struct LogDirectory::State {
   Co<void> watchSetAside();
   Co<void> refreshSetAside();
   Co<void> watchSpace();
+  Co<void> measureSpace();
+  Co<void> makeRoom(uint64_t wanted);
   Co<void> trim(uint64_t bytes);
   size_t unrecovered() const;
   Co<void> unlinkDirectory(std::string name);
@@ -217,6 +224,10 @@ struct LogDirectory::State {
   bool catalogLacksSpace = false;
   DiskSpace space;
   CopyRoom copyRoom;
+  // While deleted records are kept, a shard appends only this much before the space is judged again.
+  std::atomic<uint64_t> appendShare = UINT64_MAX, judgements = 0;
+  std::function<kj::Promise<bool>(uint64_t bytes)> evict;  // as Evict in disks.h
+  Instant awaitsEvictionFrom;
   Tasks tasks;
 };
 

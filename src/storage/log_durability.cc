@@ -242,6 +242,11 @@ Co<void> LogDurability::syncAll() {
     co_await log_.locks.changed();
 }
 
+Co<void> LogDurability::syncTo(Offset end) {
+  if (syncedEnd_ < end && hasUnsynced() && !log_.unusable()) requestSync();
+  while (syncedEnd_ < end && (hasUnsynced() || syncing_) && !log_.unusable()) co_await log_.locks.changed();
+}
+
 void LogDurability::truncateTo(Offset end) {
   dirty_.clear();
   setBacklog(0);

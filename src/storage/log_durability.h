@@ -44,6 +44,7 @@ class LogDurability final : private Syncable {
   kj::Promise<void> whenDurable(Offset end);
   void dropWaiters(Offset from, const kj::Exception& reason);
   Co<void> syncAll();  // for a clean stop; also ends if the log goes offline
+  Co<void> syncTo(Offset end);
 
   // For a truncation, which syncs the files itself between unsyncedFiles() and syncedByTruncation().
   void truncateTo(Offset end);

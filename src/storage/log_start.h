@@ -24,7 +24,8 @@ class LogStart {
     Offset end;
   };
 
-  LogStart(LogParts& log, Offset start) : log_(log), start_(start), storedStart_(start) {}
+  LogStart(LogParts& log, Offset start, Offset unreportedEnd)
+      : log_(log), start_(start), storedStart_(start), unreportedEnd_(unreportedEnd) {}
 
   Offset offset() const { return start_; }
   bool isStored() const { return storedStart_ >= start_; }
@@ -33,6 +34,8 @@ class LogStart {
   kj::Promise<Result<Offset>> deleteRecordsTo(Offset offset);
   void limitRetention(RetentionOwner owner, RetentionLimits limits) { limits_[static_cast<size_t>(owner)] = limits; }
   void setHiddenEnd(Offset end) { hiddenEnd_ = end; }
+  Offset unreportedEnd() const { return unreportedEnd_; }
+  void setUnreportedEnd(Offset end);
   void enforceRetention();
   RetentionRules retentionRules() const;
   bool isStalled() const;
@@ -62,6 +65,7 @@ class LogStart {
   LogParts& log_;
   Offset start_;
   Offset storedStart_;  // what a crash would find
+  Offset unreportedEnd_;
   Offset hiddenEnd_{0};
   bool trimming_ = false;
   struct Stall {

@@ -189,6 +189,7 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
       }
     }
     recovered.cleanedTo = ticket.cleanedTo;
+    recovered.unreportedEnd = ticket.unreportedEnd;
     // What is appended from now on must not be taken for clean.
     if (ticket.cleanedTo > recovered.end && !recovered.damage) co_await storeCleaned(name, recovered.start);
     for (const std::string& note : recovered.notes) shard.log().warning("recovery", "{}", note);
@@ -319,6 +320,12 @@ kj::Promise<void> ShardLogs::storeCleaned(TopicPartition name, Offset cleanedTo)
   return shard.call(0, [&directory = directory_, name, cleanedTo] { return directory.storeCleaned(name, cleanedTo); });
 }
 
+void ShardLogs::noteUnreported(const LogParts& log, Offset end) {
+  shard.post(0, [&directory = directory_, name = log.name, topic = log.topic, end] {
+    directory.noteUnreported(name, topic, end);
+  });
+}
+
 void ShardLogs::tellDirty(uint32_t percent) {
   if (std::exchange(dirtyPercent_, percent) == percent) return;
   shard.post(0,
@@ -361,6 +368,36 @@ void ShardLogs::syncTouched(bool isUrgent) {
 void ShardLogs::refusedForSpace(uint64_t appends) {
   figures.refusedForSpace += appends;
   lastRefusal_ = shard.now();
+  if (isKeeping && shortage == DiskShortage::none) std::ignore = checkSpace(0);  // another program has filled the disk
+}
+
+bool ShardLogs::takeRoom(uint64_t bytes) {
+  const uint64_t judgement = directory_.judgements.load(std::memory_order_acquire);
+  if (std::exchange(judgement_, judgement) != judgement) takenBytes_ = 0;
+  if (isKeeping && shortage == DiskShortage::none &&
+      takenBytes_ + bytes > directory_.appendShare.load(std::memory_order_relaxed)) {
+    if (bytes > checkedBytes_) return false;
+    checkedBytes_ = 0;
+  }
+  takenBytes_ += bytes;
+  return true;
+}
+
+kj::Promise<void> ShardLogs::checkSpace(uint64_t wanted) {
+  if (!std::exchange(isCheckingSpace_, true)) tasks_.add(checkSpaceNow(wanted));
+  return spaceChecked_.wait();
+}
+
+Co<void> ShardLogs::checkSpaceNow(uint64_t wanted) {
+  try {
+    co_await shard.call(
+        0, [&directory = directory_, wanted] { return detached<void>(directory.tasks, directory.checkSpace(wanted)); });
+  } catch (const kj::Exception& reason) {  // the periodic check reports it
+    shard.log().debug("disk-space", "{}", describe(reason));
+  }
+  isCheckingSpace_ = false;
+  checkedBytes_ = wanted;
+  spaceChecked_.notify();
 }
 
 bool ShardLogs::refusesWrites() const {

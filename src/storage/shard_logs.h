@@ -80,6 +80,7 @@ class ShardLogs {
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
   kj::Promise<void> storeOffsets(LogParts& log);  // if it has any to store
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
+  void noteUnreported(const LogParts& log, Offset end);  // nobody waits, but it is durable before a later start is
   void markMoved();            // a durable mark has moved by a whole segment: it is stored soon
   void wrote(uint64_t bytes);  // marks are stored every so many, which bounds what a start after a crash has to read
   // An I/O error that is not lack of space: the directory goes offline, for all shards.
@@ -91,6 +92,10 @@ class ShardLogs {
 
   void touch(LogParts& log);  // its stored offsets may have moved, or it may need a sync
   void refusedForSpace(uint64_t appends);
+  // Appends can fill a disk between two measurements, so they must not outrun the eviction of kept bytes. After false,
+  // await checkSpace() and ask again.
+  bool takeRoom(uint64_t bytes);
+  kj::Promise<void> checkSpace(uint64_t wanted);
   void endUnlinking(size_t jobs);
   bool mayDeleteSegment();  // false: this turn of the loop has renamed enough files
   bool isOpeningLogs() const { return openings_ > 0; }
@@ -140,6 +145,7 @@ class ShardLogs {
   std::optional<std::string> offline;
   FailureSignal failureSignal;
   bool isForgotten = false;
+  bool isKeeping = false;                // LogShard::setKeeping()
   std::function<void(LogParts&)> place;  // begins to find a disk for the log
   // The log has begun to catch up with its leader, or an append of that many bytes has found no room.
   std::function<void(LogParts&, uint64_t refusedBytes)> noteCopy;
@@ -164,6 +170,7 @@ class ShardLogs {
   Co<void> expireProducersRegularly();
   Co<void> expireProducers(bool ofAllLogs);
   Co<void> trimNow(uint64_t wanted);
+  Co<void> checkSpaceNow(uint64_t wanted);
   std::vector<MovedOffsets> takeMovedOffsets();
   void syncTouched(bool isUrgent);
   void endTurn();
@@ -173,6 +180,11 @@ class ShardLogs {
   const Instant openedAt_ = shard.now();
   std::optional<Instant> closingSince_;
   std::optional<Instant> lastRefusal_;  // of a write, for lack of space
+  uint64_t judgement_ = 0;              // of the directory's space
+  uint64_t takenBytes_ = 0;             // since then
+  uint64_t checkedBytes_ = 0;           // one append of this size may exceed the shard's share
+  bool isCheckingSpace_ = false;
+  Waiters spaceChecked_;
   Instant nextShortageWarning_;
   Instant nextShortageRelief_;
   std::vector<std::unique_ptr<Log>> displaced_;

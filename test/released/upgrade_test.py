@@ -13,6 +13,7 @@ from support.node import MQ, ROOT, Node, free_port
 from support.quorum import Quorum
 from support.releases import LAST, PEERS, TOO_OLD, built
 from support.replication import Load, check, move_a_broker
+from support.tiered import TIERED, DirectoryStore, create, erase, fill, rows, wait_tiered
 from support.wire import eventually
 
 
@@ -83,6 +84,32 @@ def test_a_rolling_upgrade_after_finalize_and_the_way_back(level):
         roll(cluster, str(built(LAST)))
         check(cluster, "t", load.end())
         assert level_of(cluster) == 5
+
+
+def test_a_cluster_that_has_kept_deleted_records_goes_back():
+    with DirectoryStore() as store, cluster_of(LAST, *store.arguments) as cluster:
+        cluster.create("t", partitions=3)
+        cluster.create("gone", partitions=1)
+        create(cluster[1], "stored", **TIERED)
+        fill(cluster.leader("stored"), "stored", 0, 300)
+        wait_tiered(cluster, "stored")
+        load = Load(cluster, "t")
+        roll(cluster, MQ)
+        assert level_of(cluster) == 5
+        cluster.mq("topic", "trim", "stored", "--before", "20", "--yes")
+        assert rows(cluster, "topic", "list", "--deleted") == []
+
+        cluster.mq("cluster", "finalize", "cluster.version=6")
+        cluster.mq("topic", "delete", "gone", "--yes")
+        cluster.mq("topic", "trim", "stored", "--before", "55", "--yes")
+        cluster.mq("topic", "alter", "t", "-c", "retention.ms=1d")
+        lower = ("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")
+        assert "erase-deleted" in cluster.mq(*lower, check=False).stderr
+        erase(cluster, "gone", "stored")
+        assert eventually(lambda: cluster.mq(*lower, check=False).returncode == 0, 30)
+        roll(cluster, str(built(LAST)))
+        check(cluster, "t", load.end())
+        assert cluster.mq("consume", "stored", "-e", "-f", r"%o\n").stdout.split() == [str(offset) for offset in range(55, 300)]
 
 
 @pytest.mark.parametrize("level", [0, 4])
@@ -195,6 +222,7 @@ def test_the_only_voter_waits_beside_a_broker_that_is_too_old():
 def test_a_node_of_this_build_goes_back():
     old = str(built(LAST))
     with Node() as single:
+        single.mq("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")
         single.mq("topic", "create", "t")
 
         def assert_old_release_reads():
@@ -217,6 +245,7 @@ def test_kafka_and_the_last_release_read_deferred_records_after_a_clean_stop():
     need_a_disk()
     port = free_port()
     with Node("--http-listen", f"127.0.0.1:{port}") as node:
+        node.mq("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")
         values = defer_records(node, port)
         assert node.stop() == 0
         command = [*JAVA, "-cp", f"{kafka_jars()}/*", "org.apache.kafka.tools.DumpLogSegments", "--files", node.data / "t-0" / SEGMENT]

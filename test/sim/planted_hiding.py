@@ -19,6 +19,8 @@ FAULTS = {
     "an erasure removes nothing": (PLANNER, "raiseRemoval(next, next.start, HiddenRemoval::erased);", ""),
     "a full disk keeps hidden records": (PLANNER, "raiseRemoval(next, eviction.below, HiddenRemoval::space);", ""),
     "a restore conceals a loss": ("src/controller/keeping.cc", "return {wanted, available,", "return {available, available,"),
+    "a trim without a controller is forgotten": (HIDDEN, "replica_.log_->setUnreportedEnd(offsets.end);", "{}"),
+    "a follower does not hear of such a trim": ("src/replica/partition_leader.cc", "news.unreportedEnd = log().unreportedEnd();", ""),
     "a manifest drops hidden objects": ("src/tier/tiered_partition.cc", "dropBelow(next, partition_->storedStart());", "dropBelow(next, partition_->logStart());"),
 }
 

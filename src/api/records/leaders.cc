@@ -68,6 +68,7 @@ Co<std::vector<Result<Json>>> askLeaders(Call& call, metadata::TopicRef topic, L
     }
     std::erase_if(open, [&](size_t place) {
       const Error error = results[place].errorCode();
+      if (error == Error::requestTimedOut) return !request.repeatsUnanswered;
       return !isMisplaced(RunsAt::leader, error) && error != Error::offsetNotAvailable;
     });
     if (open.empty() || shard.now() >= giveUpAt) co_return std::move(results);

@@ -20,6 +20,7 @@ struct LeaderRequest {
   std::vector<Json> partitions = {};
   Duration limit = 10s;                 // of each call
   Duration patience = kLeaderPatience;  // how long a partition may be between two leaders
+  bool repeatsUnanswered = false;       // the first call after a restart of the leader may use a dead connection
 };
 // One result for each of request.partitions.
 Co<std::vector<Result<Json>>> askLeaders(Call& call, metadata::TopicRef topic, LeaderRequest request);

@@ -178,10 +178,14 @@ Reply requestDiskMoves(Call& call, const admin::DiskLayout& layout, DiskMoves pl
   co_return Json{{"moves", std::move(rows)}, {"dry_run", call.isDryRun()}};
 }
 
-Result<DiskMoves> drainPlanOf(const Call& call, const admin::DiskLayout& layout) {
+// Kept bytes give way to a move, but only if the drain needs their space.
+Co<Result<DiskMoves>> drainPlanOf(Call& call, admin::DiskLayout layout) {
   const auto disk = layout.find(call.text("path"));
-  if (!disk) return disk.failure();
-  return admin::planDiskDrain(layout, *disk);
+  if (!disk) co_return disk.failure();
+  if (Result<DiskMoves> plan = admin::planDiskDrain(layout, *disk)) co_return std::move(plan);
+  std::map<DiskIndex, uint64_t> kept = co_await keptBytesByDisk(call.context);
+  for (storage::DiskStatus& target : layout.disks) target.usage.availableBytes += kept[target.index];
+  co_return admin::planDiskDrain(layout, *disk);
 }
 
 // The argument `previewed`, if there is one. A new plan would differ from it as soon as the replicas grow.
@@ -212,7 +216,7 @@ std::map<TopicIdPartition, DiskIndex> diskTargetsOf(const DiskMoves& moves) {
 Reply postDiskDrain(Call& call) {
   const auto before = co_await authorizedLayout(call, Operation::alter);
   if (!before) co_return before.failure();
-  const auto trial = drainPlanOf(call, *before);
+  const auto trial = co_await drainPlanOf(call, *before);
   if (!trial) co_return trial.failure();
   const auto previewed = previewedDiskMoves(call, *before);
   if (!previewed) co_return previewed.failure();
@@ -226,7 +230,7 @@ Reply postDiskDrain(Call& call) {
   if (const Result<void> set = co_await changeDiskSettings(call, cordon); !set) co_return set.failure();
   // The disk may have taken more replicas until the cordon applied.
   const admin::DiskLayout layout = co_await admin::readDiskLayout(call.context);
-  auto plan = drainPlanOf(call, layout);
+  auto plan = co_await drainPlanOf(call, layout);
   if (!plan) co_return plan.failure();
   for (admin::DiskMove& move : *plan)
     if (isShown(move)) move.to = shown.at(move.replica.id);

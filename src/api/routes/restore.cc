@@ -1,6 +1,7 @@
 // Restores a deleted topic, or the deleted records of a live one.
 #include <algorithm>
 #include <functional>
+#include <numeric>
 #include <ranges>
 #include <set>
 
@@ -80,15 +81,17 @@ std::string_view whyRemoved(const metadata::Hidden& hidden, Offset available) {
   return "they were not kept";
 }
 
-RestoredRow plannedRow(int32_t index, const metadata::Hidden& hidden, WallMs since,
+RestoredRow plannedRow(int32_t index, const metadata::Hidden* hidden, WallMs since,
                        const Result<LeaderStarts>& starts) {
   if (!starts) return {.partition = index, .missing = "no leader reported its records: " + messageOf(starts.failure())};
   const controller::RecordsRestore plan =
-      controller::planRestore(&hidden, since, starts->stored, starts->visible, starts->retained);
+      controller::planRestore(hidden, since, starts->stored, starts->visible, starts->retained);
   std::vector<std::string> losses;
-  if (plan.wanted < plan.available)
+  if (starts->hasUnreported)
+    losses.push_back(fmt::format("records below offset {} are gone, because they were not kept", starts->stored));
+  else if (plan.wanted < plan.available)
     losses.push_back(fmt::format("the offsets {} to {} are gone, because {}", plan.wanted, plan.available - 1,
-                                 whyRemoved(hidden, plan.available)));
+                                 whyRemoved(*hidden, plan.available)));
   if (plan.available < plan.start)
     losses.push_back(
         fmt::format("the topic's settings would delete the offsets {} to {} again, so raise its retention "
@@ -100,20 +103,22 @@ RestoredRow plannedRow(int32_t index, const metadata::Hidden& hidden, WallMs sin
           .missing = fmt::to_string(fmt::join(losses, "; "))};
 }
 
-// Of the partitions whose start has moved since that time.
-Co<RestoredRows> planRecordsRestore(Call& call, metadata::TopicRef topic, WallMs since) {
-  const metadata::ImageRef image = call.context.feed().image();
-  std::vector<int32_t> indexes;
-  for (int32_t index = 0; index < topic->partitionCount(); ++index)
-    if (const auto hidden = image->hidden({topic->id, index}); hidden && (hidden->isQueue || hidden->startAt(since)))
-      indexes.push_back(index);
+// Of the partitions whose start has moved since that time, or may have. Only its leader knows whether the metadata has
+// all trims of a partition. So the metadata is read after the leaders have answered.
+Co<Result<RestoredRows>> planRecordsRestore(Call& call, metadata::TopicRef topic, WallMs since) {
+  if (restoreWindowOf(call.context, topic.get(), /*isTrim=*/true).ms == 0 && call.context.image().allHidden().empty())
+    co_return RestoredRows();
+  std::vector<int32_t> indexes(static_cast<size_t>(topic->partitionCount()));
+  std::iota(indexes.begin(), indexes.end(), 0);
   const std::vector<Result<LeaderStarts>> starts = co_await askLeaderStarts(call, topic, indexes);
+  if (const Result<void> read = co_await readCurrentMetadata(call); !read) co_return read.failure();
+  const metadata::ImageRef image = call.context.feed().image();
   RestoredRows rows;
-  for (size_t i = 0; i < indexes.size(); ++i) {
-    RestoredRow row = plannedRow(indexes[i], *image->hidden({topic->id, indexes[i]}), since, starts[i]);
+  for (const int32_t index : indexes) {
+    RestoredRow row = plannedRow(index, image->hidden({topic->id, index}).get(), since, starts[index]);
     if (row.moves() || lacksRecords(row)) rows.push_back(std::move(row));
   }
-  co_return rows;
+  co_return std::move(rows);
 }
 
 std::string lossesText(const metadata::Topic& topic, const RestoredRows& rows) {
@@ -189,7 +194,9 @@ Reply restoreRecords(Call& call, const KeptSelection& selected) {
                       quoteShort(topic->name));
   const WallMs since(call.integer("since_ms"));
   const std::string whyUnknown = whyDeletionsAreUnknown(call, *topic, since);
-  const RestoredRows rows = co_await planRecordsRestore(call, topic, since);
+  const Result<RestoredRows> planned = co_await planRecordsRestore(call, topic, since);
+  if (!planned) co_return planned.failure();
+  const RestoredRows& rows = *planned;
   if (rows.empty() && (!call.flag("if_deleted") || !whyUnknown.empty()))
     co_return nothingToRestore(selected, whyUnknown);
 

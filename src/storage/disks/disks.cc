@@ -66,9 +66,16 @@ DiskParts& Disks::State::addDisk(const std::string& path) {
   auto directory = std::make_unique<LogDirectory::State>(isSeveral ? *disk.shard : shard, optionsOfDisk(options, path));
   directory->tuning = tuning.directory;
   directory->onOffline = [this, &disk] { wentOffline(disk); };
+  directory->evict = [this, &disk](uint64_t bytes) { return evictKept({disk.index, bytes}); };
   disk.directory = directory.get();
   disk.outside.reset(new LogDirectory(std::move(directory)));
   return disk;
+}
+
+kj::Promise<bool> Disks::State::evictKept(const Eviction& eviction) {
+  if (!evict) return false;
+  // It takes too long, or the node stops. The caller's measurements show what has come of it.
+  return shard.within(kEvictionAwaitedFor, evict(eviction)).catch_([](kj::Exception&&) { return true; });
 }
 
 DiskParts* Disks::State::find(const Uuid& id) const {
@@ -306,6 +313,7 @@ kj::Promise<std::string> Disks::whenDiskReturns() { return kj::mv(state_->diskRe
 void Disks::setAskLeaders(AskLeaders ask) {
   if (!std::exchange(state_->askLeaders, std::move(ask))) state_->tasks.add(state_->watchIncoming());
 }
+void Disks::setEvict(Evict evict) { state_->evict = std::move(evict); }
 void Disks::setSlow(DiskIndex disk, bool isSlow) { state_->disks.at(disk)->isSlow = isSlow; }
 void Disks::probe(DiskIndex disk) { state_->tasks.add(state_->probe(*state_->disks.at(disk))); }
 std::optional<int64_t> Disks::sampledCall(DiskIndex disk) const { return state_->shard.scheduler(disk).sampledCall(); }
@@ -375,6 +383,15 @@ std::vector<TopicPartition> Disks::pausedCopies() const {
   for (const auto& [id, copy] : state_->incoming)
     if (copy.isPaused && copy.name) names.push_back(*copy.name);
   return names;
+}
+
+std::vector<TopicIdPartition> Disks::awaitingRoom() const {
+  std::vector<TopicIdPartition> ids;
+  for (const auto& [id, copy] : state_->incoming)
+    if (copy.isPaused && copy.name && state_->table.replica(id).target.isZero()) ids.push_back(id);
+  for (const auto& [id, until] : state_->refusedRefills)
+    if (state_->shard.now() < until) ids.push_back(id);
+  return ids;
 }
 
 bool Disks::wasClean() const {

@@ -10,6 +10,7 @@ namespace {
 
 constexpr Duration kIncomingReviewedEvery = 1s;
 constexpr Duration kRefillReservedFor = 10s;  // until the old copy is given up
+constexpr Duration kRefillAskedAgainWithin = 3s;
 constexpr Duration kFailedMoveRetriedAfter = 60s;
 constexpr size_t kRefillsAskedAtOnce = 64;
 
@@ -54,6 +55,7 @@ void Disks::State::uncount(const TopicIdPartition& id) {
 
 Co<ReservedRefills> Disks::State::reserveRefills(std::vector<WantedRefill> wanted, size_t countMax) {
   ReservedRefills reserved;
+  std::erase_if(refusedRefills, [this](const auto& entry) { return entry.second <= shard.now(); });
   for (size_t first = 0; first < wanted.size() && reserved.ids.size() < countMax; first += kRefillsAskedAtOnce) {
     const auto some = std::span(wanted).subspan(first, std::min(kRefillsAskedAtOnce, wanted.size() - first));
     std::vector<TopicIdPartition> ids;
@@ -84,7 +86,11 @@ bool Disks::State::reserveRefill(const TopicIdPartition& id, uint64_t bytes) {
   // Until then, a new disk is expected at its path.
   const bool isReplaced = present->state == DiskState::forgotten && !present->isConfigured;
   const auto size = static_cast<double>(bytes);
-  if (!offer.takes(size) || (offer.shareWith(size) >= kCrowdedShare && !isReplaced)) return false;
+  if (!offer.takes(size) || (offer.shareWith(size) >= kCrowdedShare && !isReplaced)) {
+    if (!offer.isCordoned && !offer.isSlow) refusedRefills[id] = shard.now() + kRefillAskedAgainWithin;
+    return false;
+  }
+  refusedRefills.erase(id);
   admit(id, {.disk = best->index, .bytes = bytes, .since = shard.now()});
   return true;
 }

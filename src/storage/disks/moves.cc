@@ -25,15 +25,36 @@ Result<void> Disks::State::checkTarget(const DiskParts& disk, const TopicIdParti
                  disk.path(), available, static_cast<double>(available) - room, bytes);
 }
 
-Co<Result<void>> Disks::State::requestMove(TopicIdPartition id, std::string path) {
-  const Result<DiskParts*> named = find(path);
-  if (!named) co_return named.failure();
-  DiskParts& target = **named;
+Co<std::optional<MoveProgress>> Disks::State::sizeOf(TopicIdPartition id) {
   std::optional<MoveProgress> size;
   for (uint32_t i = 0; i < members.size() && !size; ++i) {
     if (members[i] != nullptr && (!isSeveral || (openLogs.contains(id) && openLogs.at(id).shard == i)))
       size = co_await shard.call(i, [member = members[i], id] { return member->sizeOf(id); });
   }
+  co_return size;
+}
+
+Co<void> Disks::State::makeRoomForMove(TopicIdPartition id, DiskParts& target) {
+  const DiskParts* source = find(table.replica(id).disk);
+  if (!evict || source == nullptr || source == &target || !source->isOnline()) co_return;
+  const Instant deadline = shard.now() + kEvictionAwaitedFor;
+  for (bool isEvicting = false; target.isOnline() && !isCordoned(target) && shard.now() < deadline;) {
+    const std::optional<MoveProgress> size = co_await sizeOf(id);
+    const double lacking = size ? static_cast<double>(size->totalBytes) - offerOf(target, id).room : 0;
+    if (lacking <= 0) break;
+    if (!isEvicting) isEvicting = co_await evictKept({target.index, static_cast<uint64_t>(lacking), id});
+    if (!isEvicting) break;
+    co_await shard.after(kIntervalMin);
+    co_await measureSpace(target);
+  }
+}
+
+Co<Result<void>> Disks::State::requestMove(TopicIdPartition id, std::string path) {
+  const Result<DiskParts*> named = find(path);
+  if (!named) co_return named.failure();
+  DiskParts& target = **named;
+  if (table.replica(id).target != target.id) co_await makeRoomForMove(id, target);
+  const std::optional<MoveProgress> size = co_await sizeOf(id);
   while (placing.contains(id) || committing.contains(id)) co_await changes.wait();
   ReplicaRecord record = table.replica(id);
   const DiskParts* source = !isSeveral && size ? &target : find(record.disk);
@@ -136,6 +157,7 @@ Co<Result<void>> Disks::State::copyAndCommit(MoveStatus move) {
   co_await directory.failureSignal.unlessRaised<OpenTicket>(directory.prepareOpen(move.name, move.id.topic, nullptr));
   co_await stored();
   co_await measureSpace(target);
+  co_await makeRoomForMove(move.id, target);
   co_return co_await shard.call(onShard, [member, move] { return member->move(move.id, move.to); });
 }
 

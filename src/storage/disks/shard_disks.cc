@@ -50,6 +50,7 @@ void ShardDisks::add(Shard& shard, LogDirectory::State& directory, DiskIndex dis
     const TopicIdPartition id{log.topic, log.name.partition};
     shard_.post(0, [disks = disks_, id, refusedBytes] { disks->noteCopy(id, refusedBytes); });
   };
+  logs->isKeeping = disk != kHomeDisk && home().isKeeping;
   all_.push_back(logs.get());
   logs_[disk] = std::move(logs);
 }
@@ -276,6 +277,10 @@ std::vector<Log*> LogShard::logs() {
     for (auto& [name, log] : logs->logs) found.push_back(log.get());
   std::ranges::sort(found, {}, &Log::name);
   return found;
+}
+
+void LogShard::setKeeping(bool isKeeping) {
+  for (ShardLogs* logs : disks_->all()) logs->isKeeping = isKeeping;
 }
 
 bool LogShard::writable() const {

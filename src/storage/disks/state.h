@@ -112,6 +112,7 @@ struct Disks::State {
   Co<void> discardKept(DiskIndex disk, TopicIdPartition id, Removal how);
   Co<void> placeKept(TopicIdPartition id);  // a restored log is opened on the disk that has its folder
   Co<void> keepRenamed(NameOf nameOf);
+  kj::Promise<bool> evictKept(const Eviction& eviction);
 
   // --- incoming.cc: replicas that are copied from other nodes
   struct Incoming {
@@ -139,6 +140,8 @@ struct Disks::State {
 
   // --- moves.cc
   Result<void> checkTarget(const DiskParts& disk, const TopicIdPartition& id, uint64_t bytes) const;
+  Co<std::optional<MoveProgress>> sizeOf(TopicIdPartition id);  // nullopt: it is not open here
+  Co<void> makeRoomForMove(TopicIdPartition id, DiskParts& target);
   Co<Result<void>> requestMove(TopicIdPartition id, std::string path);
   void startMoves();
   Co<void> runMove(TopicIdPartition id);
@@ -174,8 +177,10 @@ struct Disks::State {
   std::set<TopicIdPartition> placing;     // their entries may still be taken back
   std::set<TopicIdPartition> committing;  // the same, at the end of a move
   AskLeaders askLeaders;                  // null outside a cluster
+  Evict evict;
   std::map<TopicIdPartition, Incoming> incoming;
-  Waiters arrivals;  // in `incoming`
+  std::map<TopicIdPartition, Instant> refusedRefills;  // for lack of room; each counts as waiting until then
+  Waiters arrivals;                                    // in `incoming`
   std::map<TopicIdPartition, MoveStatus> queuedMoves, runningMoves, failedMoves;
   Waiters changes;  // the opening, a placement, a commit or a move has ended
   Tasks tasks;

@@ -243,18 +243,27 @@ class HidingRun {
     co_await trimmed;
   }
 
-  // A leader that loses its office before the controller is back cannot report the trim. So an earlier time may be
-  // restored without that loss being named.
+  // The replicas must remember the trim until one of them can report it.
   Co<void> trimWithoutController() {
     if (isTiered_) co_return;  // that has always needed the controller
     const int64_t before = start_;
     fleet_.takeDown(*fleet_.brokers[0], false);
     co_await trim();
     if (start_ > before) gone_ = start_;
+    Broker& leader = brokerOf(assignment().leader);
+    const NodeId successor = follower();
+    const uint64_t crashes = random_.below(3);
+    if (crashes > 0) fleet_.takeDown(leader, random_.chance(1, 2));
+    if (crashes > 1) fleet_.takeDown(brokerOf(successor), random_.chance(1, 2));
+    co_await world.sleep(100ms);
     fleet_.start(*fleet_.brokers[0]);
+    if (crashes == 1 && std::ranges::count(assignment().isr, successor) > 0)
+      co_await await("in-sync-again", "a new leader", [&] { return assignment().leader == successor; });
     co_await healAll();
-    co_await world.sleep(5s);
-    if (start_ > before && (!hidden() || hidden()->start.value() < start_)) moments_.clear();
+    const bool hasMoved = start_ > before;
+    if (random_.chance(1, 2)) co_await restore();
+    co_await await("loss-named", "that the metadata shows the trim",
+                   [&] { return !hasMoved || (hidden() && hidden()->removeBelow.value() >= start_); });
   }
 
   Co<void> lowerRetention() {

@@ -1,0 +1,118 @@
+"""Hidden records of live topics, where they meet a lack of space, damage, crashes and the loss of a cluster."""
+import os
+
+import pytest
+
+from support.disk_clusters import SMALL, create_on
+from support.disks import disk_node
+from support.node import Node
+from support.quorum import Quorum
+from support.records import batch
+from support.retention import starts, wait_for_starts
+from support.tier_restores import lost_cluster, restore
+from support.tiered import LOCAL, OUT_OF_RANGE, WITHIN, DirectoryStore, Reader, create, fill, rows, send, settings
+from support.wire import eventually
+
+CONFLICT = 6
+BLOCK = batch([os.urandom(500_000)], 1000)
+
+
+def trim(node, topic, before):
+    node.mq("topic", "trim", topic, "--before", str(before), "--yes")
+
+
+def offsets(node, topic, *flags):
+    return [int(line) for line in node.mq("consume", topic, "-e", "-f", r"%o\n", *flags).stdout.split()]
+
+
+def refused_restore(node, topic):
+    result = node.mq("topic", "restore", topic, "--since", "-10m", check=False)
+    assert result.returncode == CONFLICT, result
+    return result.stderr
+
+
+def write_blocks(node, topic, count):
+    create(node, topic, segment_bytes=2 << 20, compression_type="producer", retention_ms=-1)
+    for _ in range(count):
+        send(node, topic, BLOCK)
+
+
+def keep(node, topic, how):
+    node.mq("topic", how, topic, "--yes")
+    assert [row["topic"] for row in rows(node, "topic", "list", "--deleted")] == [topic]
+
+
+@pytest.mark.parametrize("how", ["empty", "delete"])
+def test_no_write_is_refused_while_bytes_are_kept(how):
+    with disk_node(1, *SMALL, *settings(log_restore_disk_percent=100), size="48m") as node:
+        write_blocks(node, "old", 60)
+        keep(node, "old", how)
+        write_blocks(node, "new", 70)
+        assert "disk-full" not in node.log_path.read_text()
+
+
+@pytest.mark.parametrize("kept_at", ["source", "target"])
+def test_a_move_between_disks_gets_the_space_of_hidden_records(kept_at):
+    with disk_node(2, *SMALL, size="48m") as node:
+        write_blocks(node, "moved", 50)
+        write_blocks(node, "other", 50)
+        target = node.disks.holding("other-0")
+        assert target is not node.disks.holding("moved-0")
+        emptied = "moved" if kept_at == "source" else "other"
+        keep(node, emptied, "empty")
+        node.mq("disk", "drain", "1", str(node.disks.holding("moved-0").path), "--wait", str(WITHIN))
+        assert node.disks.holding("moved-0") is target
+        assert "needed their disk space" in refused_restore(node, emptied)
+
+
+def test_a_restore_names_a_trim_that_no_controller_saw_although_the_leader_crashed():
+    with Quorum(1, *settings(shards=1), brokers=1) as cluster:
+        node = cluster[2]
+        create_on(cluster, "t", 2)
+        fill(node, "t", 0, 100)
+        cluster[1].kill()
+        with Reader(node) as client:
+            client.delete_records("t", 0, 50)
+        node.kill()
+        cluster.start()
+        wait_for_starts(node, "t", [50])
+        trim(node, "t", 80)
+        assert "offsets 0 to 49 are gone" in refused_restore(node, "t")
+
+
+def test_damage_in_hidden_records_of_a_sole_replica_ends_their_keeping():
+    with Node(*settings(shards=1)) as node:
+        create(node, "t", **dict(LOCAL, internal_segment_bytes=2048))
+        fill(node, "t", 0, 100)
+        trim(node, "t", 80)
+        assert node.stop() == 0
+        damaged = sorted((node.data / "t-0").glob("*.log"))[1]
+        with open(damaged, "r+b") as file:
+            file.seek(300)
+            file.write(b"ZZZZ")
+        node.start()
+        assert eventually(lambda: "because some are damaged" in node.log_path.read_text(), WITHIN), node.log()
+        assert eventually(lambda: node.mq("cluster", "health", check=False).returncode == 0, WITHIN)
+        assert offsets(node, "t") == list(range(80, 100)) and "are gone" in refused_restore(node, "t")
+
+
+@pytest.mark.parametrize("has_metadata_copy", [True, False])
+def test_a_restore_from_the_store_serves_no_hidden_record(has_metadata_copy):
+    with DirectoryStore() as store:
+        with lost_cluster(store) as source:
+            manifests = set(store.files("manifest/*"))
+            trim(source, "t", 57)
+            assert eventually(lambda: set(store.files("manifest/*")) - manifests, WITHIN)
+            assert rows(source, "topic", "list", "--deleted")[0]["tiered_bytes"] > 0
+        if not has_metadata_copy:
+            copies = store.files("cluster/*")
+            assert copies
+            for path in copies:
+                path.unlink()
+        with Node(*store.arguments) as node:
+            restore(node, "t")
+            assert starts(node, "t") == [57]
+            for flags in (), ("-o", "@1970-01-01"):
+                assert offsets(node, "t", *flags) == list(range(57, source.tiered_end))
+            with Reader(node) as reader:
+                assert reader.wait_fetch("t", 56, wait_ms=0)[0] == OUT_OF_RANGE
