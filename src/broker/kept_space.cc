@@ -75,6 +75,11 @@ class KeptSpace {
       uint64_t wanted = free - std::min(free, disk->usage.availableBytes);
       if (!copies.empty()) wanted = std::max(wanted, onePercent * percentForCopies_);
       if (isNearlyFull(*disk)) wanted = UINT64_MAX;
+      if (wanted == 0 && std::cmp_greater(disk->usage.inodePercent, percent)) {
+        std::vector<KeptBytes> oldest = co_await gather(*disk, std::nullopt);
+        oldest.resize((oldest.size() + 1) / 2);
+        co_await evictOldest(std::move(oldest), UINT64_MAX, 0);
+      }
       if (wanted == 0) continue;
       const std::vector<KeptBytes> candidates = co_await gather(*disk, std::nullopt);
       co_await evictOldest(candidates, wanted, isNearlyFull(*disk) || !copies.empty() ? 0 : onePercent);

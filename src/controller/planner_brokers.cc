@@ -122,7 +122,7 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
   Plan<Result<RegisteredBroker>> plan;
   plan.response = RegisteredBroker{next.epoch};
   plan.records.push_back(metadata::recordOf(next));
-  if (present && present->retention != next.retention) addFormerRetentions(now, plan.records);
+  if (!present || present->retention != next.retention) addFormerRetentions(now, plan.records);
   config::BrokerSettings settings = effective(now.image).settings();
   Elections elections(now.image, settings);
   const auto isAffected = [&](const Partition& partition) { return has(partition.replicas, next.id); };

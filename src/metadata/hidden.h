@@ -55,6 +55,14 @@ enum class HiddenRemoval : int8_t {
   notKept,  // the partition is a queue, the topic is excluded, or the controller could not be reached
 };
 
+// An unclean election has taken these hidden records out of the log, and their offsets go to new records. A diverged
+// replica may still have them, and must treat them as deleted.
+struct CutHidden {
+  Offset from{0}, to{0};
+  LeaderEpoch epoch{0};  // as in Hidden
+  friend bool operator==(const CutHidden&, const CutHidden&) = default;
+};
+
 struct Hidden {
   Offset start{0};  // clients see nothing below it
   // An unclean election can give the same offsets to new records. So no offset here applies to a later leader epoch.

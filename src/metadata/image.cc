@@ -38,6 +38,8 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->absentDirectories = decodeAbsentDirectories(from.absentDirectories);
   partition->away = toNodes(from.away);
   partition->restoredEpoch = LeaderEpoch(from.restoredEpoch);
+  if (const auto& cut = from.cutHidden; cut.size() == 3)
+    partition->cutHidden = {Offset(cut[0]), Offset(cut[1]), LeaderEpoch(static_cast<int32_t>(cut[2]))};
   return partition;
 }
 
@@ -546,6 +548,8 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.absentDirectories = encodeAbsentDirectories(from.absentDirectories);
   record.away = toNumbers(from.away);
   record.restoredEpoch = from.restoredEpoch.value();
+  if (const CutHidden& cut = from.cutHidden; cut != CutHidden{})
+    record.cutHidden = {cut.from.value(), cut.to.value(), cut.epoch.value()};
   return record;
 }
 

@@ -52,6 +52,7 @@ struct DurableReport {
   logStart @5 :Int64;
   compacted @6 :Int64;
   hiddenVersion @7 :Int64;
+  evictBelow @8 :Int64;
 }
 
 struct Followed {

@@ -154,6 +154,7 @@ void write(capnp::List<schema::DurableReport>::Builder into, const std::vector<r
     into[i].setLogStart(reports[i].logStart.value());
     into[i].setCompacted(reports[i].compacted.value());
     into[i].setHiddenVersion(reports[i].hiddenVersion);
+    into[i].setEvictBelow(reports[i].evictBelow.value());
   }
 }
 
@@ -166,7 +167,8 @@ std::vector<replica::DurableReport> read(capnp::List<schema::DurableReport>::Rea
                       .durable = offsetAtLeast(-1, report.getDurable()),
                       .logStart = offsetAtLeast(0, report.getLogStart()),
                       .compacted = offsetAtLeast(0, report.getCompacted()),
-                      .hiddenVersion = report.getHiddenVersion()});
+                      .hiddenVersion = report.getHiddenVersion(),
+                      .evictBelow = offsetAtLeast(0, report.getEvictBelow())});
   }
   return result;
 }

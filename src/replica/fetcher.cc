@@ -180,8 +180,8 @@ void Fetcher::sendReports(uint32_t shard) {
     Partition* partition = find_(id);
     auto place = partition == nullptr ? std::nullopt : partition->asFollower().followPlace();
     if (!place) continue;
-    reports.push_back(
-        {id, place->leaderEpoch, place->durable, place->logStart, place->compacted, place->hiddenVersion});
+    reports.push_back({id, place->leaderEpoch, place->durable, place->logStart, place->compacted, place->hiddenVersion,
+                       partition->hidden().takeWantedEviction()});
   }
   if (line.session.get() == nullptr) return;
   const std::set<TopicIdPartition>& changed = line.toName.empty() ? line.dropped : line.toName;

@@ -21,6 +21,12 @@ uint64_t bytesOfPart(uint64_t bytes, OffsetRange whole, OffsetRange part) {
                                static_cast<double>(whole.end - whole.first));
 }
 
+// Of the records of this epoch and of earlier ones.
+Offset endOfEpoch(const storage::Log& log, LeaderEpoch epoch) {
+  const auto later = std::ranges::upper_bound(log.epochs(), epoch, {}, &storage::EpochStart::epoch);
+  return later == log.epochs().end() ? log.end() : later->start;
+}
+
 storage::RetentionRules presentRules(const storage::Log& log, const config::TopicSettings& settings) {
   storage::RetentionRules rules = log.retentionRules();
   rules.ms = settings.retentionMs;
@@ -33,13 +39,27 @@ storage::RetentionRules presentRules(const storage::Log& log, const config::Topi
 // --- what is hidden
 
 Offset HiddenRecords::epochEnd() const {
-  if (record_ == nullptr || replica_.log_ == nullptr) return Offset(0);
-  const std::vector<storage::EpochStart>& epochs = replica_.log_->epochs();
-  const auto later = std::ranges::upper_bound(epochs, record_->epoch, {}, &storage::EpochStart::epoch);
-  return later == epochs.end() ? replica_.log_->end() : later->start;
+  return record_ != nullptr && replica_.log_ != nullptr ? endOfEpoch(*replica_.log_, record_->epoch) : Offset(0);
 }
 
-Offset HiddenRecords::committedEnd() const { return record_ ? std::min(record_->start, epochEnd()) : Offset(0); }
+Offset HiddenRecords::cutEnd() const {
+  const storage::Log* log = replica_.log_;
+  if (cut_.to == Offset(0) || log == nullptr || log->epochs().empty() || log->epochs().front().epoch > cut_.epoch)
+    return Offset(0);
+  const Offset end = std::min(cut_.to, endOfEpoch(*log, cut_.epoch));
+  return end > cut_.from ? end : Offset(0);
+}
+
+Offset HiddenRecords::committedEnd() const {
+  return std::max(record_ ? std::min(record_->start, epochEnd()) : Offset(0), cutEnd());
+}
+
+// A log with a record of that epoch has the history of the leader that trimmed.
+Offset HiddenRecords::deletedEnd() const {
+  const bool applies =
+      record_ && std::ranges::count(replica_.log_->epochs(), record_->epoch, &storage::EpochStart::epoch) > 0;
+  return applies ? committedEnd() : cutEnd();
+}
 
 Offset HiddenRecords::knownEnd() const {
   return std::min(std::max(committedEnd(), leadersEnd_), replica_.highWatermark_);
@@ -50,6 +70,9 @@ bool HiddenRecords::leads() const { return replica_.isLeader() && replica_.tiere
 bool HiddenRecords::isNearlyFull() const {
   return replica_.log_->shortage() != storage::DiskShortage::none || replica_.watcher_.isNearlyFull(replica_.disk());
 }
+
+// A recall would fill the disks with hidden records, so such a partition keeps none.
+bool HiddenRecords::isRecalling() const { return replica_.settings_.remoteStorage && replica_.settings_.remoteRecall; }
 
 void HiddenRecords::setRecord(metadata::HiddenRef record, int64_t metadataOffset) {
   if (replica_.isStopped()) return;
@@ -81,7 +104,7 @@ void HiddenRecords::beginEpoch() {
   if (const Offset end = replica_.log_->unreportedEnd(); end > Offset(0))
     unreported_ = {{Offset(0), end}, HidingCause::trim};
   forgetReportedRemoval();
-  if (mayHideByRetention() || unreported_) replica_.watcher_.hides(replica_);
+  if (mayHideByRetention() || unreported_ || cutEnd() > Offset(0)) replica_.watcher_.hides(replica_);
 }
 
 void HiddenRecords::followLeader(const Followed& news) {
@@ -119,7 +142,9 @@ HiddenStatus HiddenRecords::status() const {
       .hasUnreported = reportableEnd() > committedEnd() && !(record_ && record_->isQueue)};
   if (!leads() || !replica_.settings_.cleanup.deletes || stored >= status.visibleStart) return status;
   storage::Log& log = *replica_.log_;
-  if (!replica_.settings_.remoteStorage) {
+  if (!replica_.settings_.retentionPolicy.empty()) {
+    status.retainedFrom = status.visibleStart;  // the plugin may remove them at once, and for good
+  } else if (!replica_.settings_.remoteStorage) {
     status.retainedFrom =
         storage::decideRetention(storage::committedSegmentsOf(log), presentRules(log, replica_.settings_)).start;
   } else if (replica_.tier_ != nullptr) {
@@ -149,7 +174,7 @@ std::vector<HiddenSegment> HiddenRecords::segments() const {
 bool HiddenRecords::keepsTrim(Offset before) const {
   const auto isGivenUp = [before](OffsetRange damage) { return damage.first < before; };
   return before > replica_.storedStart() && replica_.settings_.cleanup.deletes &&
-         (record_ == nullptr || !record_->isQueue) && !isNearlyFull() && !replica_.isUnreadable() &&
+         (record_ == nullptr || !record_->isQueue) && !isNearlyFull() && !isRecalling() && !replica_.isUnreadable() &&
          std::ranges::none_of(replica_.damage(), isGivenUp) && replica_.watcher_.keptFor(replica_) > 0s;
 }
 
@@ -245,7 +270,7 @@ void HiddenRecords::applyRetention() {
 }
 
 void HiddenRecords::expire(const storage::DeletionRun& run) {
-  if (isNearlyFull() || replica_.watcher_.keptFor(replica_) == 0s) return removeExpired(run);
+  if (isNearlyFull() || isRecalling() || replica_.watcher_.keptFor(replica_) == 0s) return removeExpired(run);
   if (expiry_ && expiry_->run.end == run.end) return;
   shard_.log().info("retention", "{}: log start moves from {} to {}; the records are kept for a restore",
                     replica_.name_, run.first, run.end);
@@ -291,23 +316,28 @@ Co<void> HiddenRecords::remove(Offset before, std::optional<HidingCause> unkept)
 // If the controller cannot be reached, or its disk is full, this one must still not fill with deleted records.
 void HiddenRecords::evictionAnswered(Offset below) {
   if (record_ == nullptr || record_->removeBelow >= below) return;
-  if (!leads() || replica_.isCutOff_ || isRemoving_ || !isNearlyFull() || below > end()) return;
+  if (replica_.isStopped() || !isNearlyFull()) return;
+  if (!replica_.isFollower()) return evictWithoutController(below);
+  wantedEviction_ = below;
+  replica_.watcher_.durableHere(replica_);
+}
+
+void HiddenRecords::evictWithoutController(Offset below) {
+  if (!leads() || replica_.isCutOff_ || isRemoving_ || below > end() || below <= replica_.storedStart()) return;
   shard_.log().warning("records-not-kept", "{}: the deleted records below offset {} are removed for lack of space",
                        replica_.name_, below);
   shard_.spawn(remove(below, HidingCause::trim));
 }
 
-// No other replica can repair them, and they would fail the health check and stop a move.
-void HiddenRecords::removeDamaged() {
-  if (isRemoving_ || replica_.replicationFactor() > 1 || replica_.settings_.remoteStorage) return;
-  Offset below(0);
+// The hidden records below this offset cannot stay. Damaged ones that no other replica can repair would fail the
+// health check and stop a move.
+Offset HiddenRecords::unkeptEnd() const {
+  if (isRecalling()) return end();
+  Offset below = std::min(cutEnd(), replica_.highWatermark_);
+  if (replica_.replicationFactor() > 1 || replica_.settings_.remoteStorage) return below;
   for (const OffsetRange damage : replica_.damage())
     if (damage.end <= end()) below = std::max(below, damage.end);
-  if (below <= replica_.storedStart()) return;
-  shard_.log().warning("records-not-kept",
-                       "{}: the deleted records below offset {} are removed, because some are damaged", replica_.name_,
-                       below);
-  shard_.spawn(remove(below, HidingCause::trim));
+  return below;
 }
 
 bool HiddenRecords::check(bool checksRetention) {
@@ -317,11 +347,18 @@ bool HiddenRecords::check(bool checksRetention) {
   if (leads() && !replica_.isCutOff_) {
     if (const Offset goal = removalGoal(); goal > removedBelow_ && !isRemoving_)
       shard_.spawn(remove(goal, std::nullopt));
-    if (leads()) removeDamaged();
+    if (const Offset below = unkeptEnd(); leads() && !isRemoving_ && below > replica_.storedStart()) {
+      shard_.log().warning("records-not-kept", "{}: the deleted records below offset {} are removed, because of {}",
+                           replica_.name_, below,
+                           isRecalling()       ? "the recall"
+                           : below <= cutEnd() ? "an unclean election"
+                                               : "damage");
+      shard_.spawn(remove(below, HidingCause::trim));
+    }
     const bool isDue = std::exchange(isRetentionDue_, false) || checksRetention;
     if (leads() && mayHideByRetention() && (isDue || (former_ && isNearlyFull()))) applyRetention();
   }
-  return mayHideByRetention() || unreported_ || expiry_ || !trims_.empty();
+  return mayHideByRetention() || unreported_ || expiry_ || !trims_.empty() || cutEnd() > replica_.storedStart();
 }
 
 // --- proposals

@@ -40,8 +40,10 @@ class HiddenRecords {
   HiddenRecords(Partition& replica, Shard& shard) : replica_(replica), shard_(shard) {}
 
   // Clients see nothing below this offset. It is 0 if nothing is hidden, and never above the high watermark.
-  Offset end() const { return record_ == nullptr && leadersEnd_ == Offset(0) ? Offset(0) : knownEnd(); }
+  Offset end() const { return record_ || leadersEnd_ > Offset(0) || cut_.to > Offset(0) ? knownEnd() : Offset(0); }
   Offset committedEnd() const;  // by this node's metadata, as far as that applies to this log
+  // Of a diverged log: its records below this offset were deleted, whatever the leader has at their offsets.
+  Offset deletedEnd() const;
   const std::optional<metadata::Retention>& formerRetention() const { return former_; }
   bool mayHideByRetention() const { return former_ || record_ != nullptr; }
   HiddenStatus status() const;
@@ -53,12 +55,18 @@ class HiddenRecords {
   // within `patience`. Returns the offset below which they are removed, or 0.
   Co<Result<Offset>> trim(Offset before, Duration patience);
   void expire(const storage::DeletionRun& run);  // the present retention no longer covers these records
+  // These visible records are removed without being kept. The metadata is to say so, for a restore that misses them.
+  // Until then each replica stores the offset, and whichever leads reports it. So call this before the removal.
+  void noteRemoval(OffsetRange offsets, metadata::HidingStep::Cause cause);
 
   // --- a follower's metadata may lag, so the leader tells it what is hidden, and awaits its echo
   int64_t version() const { return version_; }  // the metadata offset at which committedEnd() last changed
   int64_t awaitedVersion() const { return record_ != nullptr ? version_ : 0; }
   int64_t leadersVersion() const { return leadersVersion_; }
   void followLeader(const Followed& news);
+  // A nearly full follower asks its leader for the eviction that the controller has not recorded.
+  Offset takeWantedEviction() { return std::exchange(wantedEviction_, Offset(0)); }
+  void evictWithoutController(Offset below);
 
   // --- for the Hider
   // Does what is due. Returns false if nothing can become due without a call of Watcher::hides().
@@ -69,6 +77,7 @@ class HiddenRecords {
 
   // --- for the partition
   void setRecord(metadata::HiddenRef record, int64_t metadataOffset);
+  void setCut(const metadata::CutHidden& cut) { cut_ = cut; }
   void setFormerRetention(const metadata::FormerRetention* former);
   void beginEpoch();
   void forgetExpiry() { expiry_.reset(); }  // the settings have changed
@@ -86,19 +95,18 @@ class HiddenRecords {
 
   Offset knownEnd() const;
   Offset epochEnd() const;
-  bool leads() const;  // and its log can be used
+  Offset cutEnd() const;  // 0 unless this log has the records of `cut_`
+  bool leads() const;     // and its log can be used
   bool isNearlyFull() const;
+  bool isRecalling() const;
   Offset removalGoal() const;
   bool keepsTrim(Offset before) const;
   Co<void> hideBelow(Offset before, uint64_t reign, Instant deadline);
-  // These visible records are about to be removed without being kept. The metadata is to say so, for a restore that
-  // misses them. Until then each replica stores the offset, and whichever leads reports it.
-  void noteRemoval(OffsetRange offsets, metadata::HidingStep::Cause cause);
   Offset reportableEnd() const;  // of what is removed and unreported; 0: nothing
   void forgetRemoval();
   void forgetReportedRemoval();
   void applyRetention();
-  void removeDamaged();
+  Offset unkeptEnd() const;
   void removeExpired(const storage::DeletionRun& run);
   Co<void> remove(Offset before, std::optional<metadata::HidingStep::Cause> unkept);
 
@@ -106,10 +114,12 @@ class HiddenRecords {
   Shard& shard_;
   metadata::HiddenRef record_;
   int64_t version_ = 0;
+  metadata::CutHidden cut_;
   std::optional<metadata::Retention> former_;
 
   Offset leadersEnd_{0};  // as a follower has heard in this leader epoch
   int64_t leadersVersion_ = 0;
+  Offset wantedEviction_{0};
 
   std::multiset<Offset> trims_;  // that wait for the controller
   uint64_t refusals_ = 0;        // of trims that the controller will not keep

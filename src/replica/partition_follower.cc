@@ -255,6 +255,7 @@ void FollowerRole::followStart() {
 storage::Removed FollowerRole::fateOf(Offset from) {
   // The leader of a diverged replica may have deleted other records with the same offsets.
   from = replica_.isDiverged_ && from <= leaderStart_ ? log().start() : std::max({from, leaderStart_, log().start()});
+  from = std::max(from, replica_.hidden_.deletedEnd());
   // The high watermark of a replica may lag. Only a leader with all committed records proves the rest uncommitted.
   const Offset committedEnd = replica_.isDiverged_ ? log().end() : replica_.highWatermark_;
   if (from >= committedEnd) return storage::Removed::discard;
@@ -279,6 +280,8 @@ void FollowerRole::cutTo(Offset end, bool isSuperseded) {
   const storage::Removed removed = isSuperseded ? storage::Removed::discard : fateOf(end);
   shard_.log().info("truncated", "{}: truncating from offset {} to {} to follow node {} in epoch {}", replica_.name_,
                     log().end(), end, replica_.leader_, replica_.leaderEpoch_);
+  if (removed == storage::Removed::setAside && end < replica_.hidden_.deletedEnd())
+    return beginAt(leaderStart_, removed);
   if (isAll) return beginAt(end, removed);
   // Compaction may have removed older values because of the records that are lost. Only the leader still has those.
   if (removed == storage::Removed::setAside && log().mayBeCompactedAbove(replica_.tierHead()->end))
@@ -294,6 +297,17 @@ void FollowerRole::beginAt(Offset start, storage::Removed removed) {
 
 void FollowerRole::restartAt(Offset start, storage::Removed removed) {
   copiedCompactedEnd_ = Offset(0);
+  // Hidden records are not set aside, where no erasure would reach them.
+  if (const Offset deleted = replica_.hidden_.deletedEnd();
+      removed == storage::Removed::setAside && deleted > log().start()) {
+    replica_.isCutting_ = true;
+    auto next = [self = replica_.shared_from_this(), start, removed](Result<Offset>&& moved) {
+      if (!moved) return self->cutDone(moved.failure());
+      if (self->stopped_) return;
+      self->asFollower_.restartAt(start, removed);
+    };
+    return shard_.spawn(Partition::orStorageError(log().deleteRecordsTo(deleted)).then(kj::mv(next)));
+  }
   shard_.log().info("log-begins-anew",
                     "{}: restarting the log at offset {} in place of [{}, {}), to follow node {} in epoch {}",
                     replica_.name_, start, log().start(), log().end(), replica_.leader_, replica_.leaderEpoch_);

@@ -146,6 +146,7 @@ void LeaderRole::report(const FollowerId& who, const DurableReport& report) {
   if (!isActive() || report.leaderEpoch != replica_.leaderEpoch_) return;
   if (followers_.reported(who, {report.logStart, report.durable}, shard_.now()))
     heardFrom(who.node, report.compacted, report.hiddenVersion);
+  if (report.evictBelow > Offset(0)) replica_.hidden_.evictWithoutController(report.evictBelow);
 }
 
 void LeaderRole::heardFrom(NodeId node, Offset compacted, int64_t hiddenVersion) {

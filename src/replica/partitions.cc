@@ -364,6 +364,8 @@ Co<Result<Offset>> Partitions::trimDamaged(TopicIdPartition id, Offset before) {
   co_await whenOpened();
   if (const Partition* opened = find(id); opened != nullptr && opened->offlineReason())
     co_return Failure(Error::corruptMessage, *opened->offlineReason());
+  if (Partition* opened = find(id); opened != nullptr && *start > Offset(0))
+    opened->hidden().noteRemoval({Offset(0), *start}, metadata::HidingStep::Cause::trim);
   co_return start;
 }
 

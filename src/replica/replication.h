@@ -60,6 +60,7 @@ struct DurableReport {
   Offset logStart{0};
   Offset compacted{0};
   int64_t hiddenVersion = 0;
+  Offset evictBelow{0};  // HiddenRecords::takeWantedEviction()
 };
 
 // News of one partition. `error`: notLeaderOrFollower, fencedLeaderEpoch, offsetOutOfRange (begin anew at logStart),

@@ -176,6 +176,7 @@ Co<void> LogDirectory::State::close() {
   closingSince = shard.now();
   try {
     if (!offline) co_await stored();
+    if (!offline && emptyList.isWriting) co_await storeEmptyList();
     while (writing) co_await changes->wait();
     tasks.cancelAll();
     if (offline) co_return;
@@ -226,7 +227,8 @@ const std::optional<std::string>& LogDirectory::offlineReason() const { return s
 DirectoryUsage LogDirectory::usage() const {
   return {.totalBytes = state_->space.total,
           .availableBytes = state_->space.available,
-          .reservedBytes = state_->space.reserved};
+          .reservedBytes = state_->space.reserved,
+          .inodePercent = state_->space.inodePercent};
 }
 
 DiskFigures LogDirectory::diskFigures() const { return state_->shard.scheduler().figures(); }

@@ -69,6 +69,7 @@ struct DirectoryUsage {
   uint64_t totalBytes = 0;  // of the file system
   uint64_t availableBytes = 0;
   uint64_t reservedBytes = 0;  // free, but not available
+  uint32_t inodePercent = 0;   // as in DiskSpace
 };
 
 struct JournalFigures {

@@ -13,7 +13,12 @@ namespace mq::storage {
 Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId topic, RemovalOf removalOf) {
   const OpenTicket ticket = co_await claimName(name, topic, std::move(removalOf));
   if (ticket.cancelled || offline || !kept.contains({topic, name.partition})) co_return ticket;
-  co_return co_await takeBack(name, topic) ? listedTicket(name, topic, {}) : ticket;
+  const Kept& entry = kept.at({topic, name.partition});
+  auto inspected = shard.now() < entry.sparedUntil ? entry.inspected : nullptr;
+  if (!co_await takeBack(name, topic)) co_return ticket;
+  OpenTicket listed = listedTicket(name, topic, {});
+  listed.inspected = std::move(inspected);
+  co_return listed;
 }
 
 OpenTicket LogDirectory::State::listedTicket(const TopicPartition& name, const TopicId& topic,

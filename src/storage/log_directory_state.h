@@ -43,6 +43,7 @@ struct OpenTicket {
   Offset cleanedTo{0};
   Offset unreportedEnd{0};
   ReplayedTail replayed;
+  std::shared_ptr<const RecoveredLog> inspected = nullptr;  // a restore has just recovered the files
 };
 
 struct MovedOffsets {
@@ -112,6 +113,9 @@ struct LogDirectory::State {
   Co<void> removeKept(TopicIdPartition id);  // the caller holds it
   Co<bool> evictAllKept();
   kj::Promise<void> syncKept();
+  kj::Promise<void> storeEmptyList();  // whole and durably
+  void writeEmptyListSoon();
+  Co<void> writeEmptyList();
 
   // --- inside
   Co<OpenTicket> claimName(TopicPartition name, TopicId topic, RemovalOf removalOf);
@@ -187,9 +191,16 @@ struct LogDirectory::State {
     bool hasFiles = false;
     uint64_t bytes = 0;
     bool isLeaving = false;
-    Instant sparedUntil = {};  // a restore counts on it, so it is not evicted
+    Instant sparedUntil = {};                                 // a restore counts on it, so it is not evicted
+    std::shared_ptr<const RecoveredLog> inspected = nullptr;  // by that restore
+    bool wasOpenInThisRun = false;  // so no failed sync has left pages in the cache that the disk lacks
   };
   std::map<TopicIdPartition, Kept> kept;
+  struct EmptyList {  // the file kept/empty
+    std::string unwritten;
+    std::vector<kj::Own<kj::PromiseFulfiller<void>>> awaitingStore;
+    bool isWriting = false;
+  } emptyList;
   struct HeldKept {
     std::set<TopicIdPartition> ids;
     Waiters released;

@@ -148,9 +148,10 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
                          .indexIntervalBytes = static_cast<uint32_t>(settings.indexIntervalBytes),
                          .now = wall.now()};
     try {
-      recovered = co_await runRetrying(
-          Pool::background, [&system = shard.files(), directory, how, keptMs = tuning.producerExpiration / 1ms] {
-            RecoveredLog log = recoverLog(system, directory, how);
+      recovered =
+          co_await runRetrying(Pool::background, [&system = shard.files(), directory, how, inspected = ticket.inspected,
+                                                  keptMs = tuning.producerExpiration / 1ms] {
+            RecoveredLog log = inspected ? *inspected : recoverLog(system, directory, how);
             log.producers.expire(how.now, keptMs);
             return log;
           });

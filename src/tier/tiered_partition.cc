@@ -218,7 +218,7 @@ std::vector<storage::SegmentInfo> TieredPartition::dueSegments() const {
 
 bool TieredPartition::needsRecall() const {
   return settings().remoteRecall && !head().isEmpty() && partition_->tieredLog() != nullptr &&
-         partition_->localStart() > partition_->storedStart();
+         partition_->localStart() > partition_->storedStart() && hiddenEnd() == Offset(0);
 }
 
 bool TieredPartition::endsRecall() const {

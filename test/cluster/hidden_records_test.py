@@ -3,14 +3,15 @@ import os
 
 import pytest
 
-from support.disk_clusters import SMALL, create_on
+from support.disk_clusters import SMALL, create_on, two_brokers
 from support.disks import disk_node
 from support.node import Node
 from support.quorum import Quorum
 from support.records import batch
 from support.retention import starts, wait_for_starts
 from support.tier_restores import lost_cluster, restore
-from support.tiered import LOCAL, OUT_OF_RANGE, WITHIN, DirectoryStore, Reader, create, fill, rows, send, settings
+from support.tiered import LOCAL, OUT_OF_RANGE, TIERED, WITHIN, DirectoryStore, Reader, create, fill, rows, send, settings, value, wait_tiered
+from support.traffic import place
 from support.wire import eventually
 
 CONFLICT = 6
@@ -51,6 +52,22 @@ def test_no_write_is_refused_while_bytes_are_kept(how):
         assert "disk-full" not in node.log_path.read_text()
 
 
+def test_a_follower_gives_up_hidden_records_without_a_controller():
+    with two_brokers(1, size="256m") as cluster:
+        leader = cluster[2]
+        cluster[3].disks[0].resize("48m")
+        for topic in "old", "new":
+            create_on(cluster, topic, 2, 3)
+        for _ in range(60):
+            send(leader, "old", BLOCK)
+        keep(leader, "old", "empty")
+        cluster[1].kill()
+        for _ in range(60):
+            send(leader, "new", BLOCK)
+        cluster[1].start()
+        assert eventually(lambda: "are gone" in leader.mq("topic", "restore", "old", "--since", "-10m", check=False).stderr, WITHIN)
+
+
 @pytest.mark.parametrize("kept_at", ["source", "target"])
 def test_a_move_between_disks_gets_the_space_of_hidden_records(kept_at):
     with disk_node(2, *SMALL, size="48m") as node:
@@ -80,6 +97,56 @@ def test_a_restore_names_a_trim_that_no_controller_saw_although_the_leader_crash
         assert "offsets 0 to 49 are gone" in refused_restore(node, "t")
 
 
+@pytest.mark.parametrize("leads_again", [False, True])
+def test_hidden_records_that_an_unclean_election_cuts_off_stay_deleted(leads_again):
+    with Quorum(1, *settings(shards=1), brokers=2) as cluster:
+        first, second = cluster[2], cluster[3]
+        place(first, "t", [2, 3], min_insync_replicas=1, unclean_leader_election_enable="true", **dict(LOCAL, internal_segment_bytes=2048))
+        cluster.wait_in_sync("t", WITHIN, replicas=2)
+        fill(first, "t", 0, 10)
+        assert second.stop() == 0
+        fill(first, "t", 10, 100)
+        trim(first, "t", 80)
+        assert first.stop() == 0
+        fill(second.start(), "t", 10, 15)
+        trim(second, "t", 11)  # by then the controller knows where the log was cut
+        if leads_again:
+            assert second.stop() == 0
+            wait_for_starts(first.start(), "t", [80])
+            assert offsets(first, "t") == list(range(80, 100))
+        else:
+            first.start()
+            cluster.wait_in_sync("t", WITHIN, replicas=2)
+            aside = b"".join(path.read_bytes() for path in (first.data / "quarantine").rglob("*.log"))
+            assert value(99) in aside and value(30) not in aside
+
+
+def test_a_new_broker_with_a_short_retention_only_hides_records():
+    with Quorum(1, *settings(shards=1, log_retention_check_interval_ms=100, log_retention_ms=-1)) as cluster:
+        place(cluster[1], "t", [1], compression_type="producer")
+        fill(cluster[1], "t", 0, 10)
+        cluster.add(2, *settings(log_retention_ms=1000))
+        cluster.mq("reassign", "move", "t:0", "--to", "2")
+        wait_for_starts(cluster[1], "t", [10])
+        assert [row["topic"] for row in rows(cluster, "topic", "list", "--deleted")] == ["t"]
+
+
+def test_a_restore_names_a_retention_policy_and_a_lost_object_and_a_recall_keeps_nothing():
+    with DirectoryStore() as store, Node(*store.arguments) as node:
+        create(node, "t", **TIERED)
+        fill(node, "t", 0, 300)
+        wait_tiered(node, "t")
+        trim(node, "t", 150)
+        node.mq("topic", "alter", "t", "-c", "retention.policy=consumed:g")
+        assert "retention.policy" in refused_restore(node, "t")
+        node.mq("config", "unset", "-t", "t", "retention.policy")
+        store.files("*.log")[0].unlink()
+        assert "the tiered store lacks 1 object" in refused_restore(node, "t")
+        node.mq("topic", "alter", "t", "-c", "remote.log.recall=true")
+        assert eventually(lambda: not store.files("*.log"), WITHIN), node.log()
+        assert offsets(node, "t") == list(range(150, 300)) and "are gone" in refused_restore(node, "t")
+
+
 def test_damage_in_hidden_records_of_a_sole_replica_ends_their_keeping():
     with Node(*settings(shards=1)) as node:
         create(node, "t", **dict(LOCAL, internal_segment_bytes=2048))
@@ -91,7 +158,7 @@ def test_damage_in_hidden_records_of_a_sole_replica_ends_their_keeping():
             file.seek(300)
             file.write(b"ZZZZ")
         node.start()
-        assert eventually(lambda: "because some are damaged" in node.log_path.read_text(), WITHIN), node.log()
+        assert eventually(lambda: "because of damage" in node.log_path.read_text(), WITHIN), node.log()
         assert eventually(lambda: node.mq("cluster", "health", check=False).returncode == 0, WITHIN)
         assert offsets(node, "t") == list(range(80, 100)) and "are gone" in refused_restore(node, "t")
 

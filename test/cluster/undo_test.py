@@ -342,7 +342,7 @@ def test_kept_bytes_give_way_on_a_small_follower():
         write("a")
         write("b")
         assert "needed their disk space" in refusal(leader, CONFLICT, "topic", "restore", "emptied", "--since", "-10m")
-        assert len(rows(leader, "cluster", "events", "--kind", "kept-evicted")) >= 2
+        assert eventually(lambda: len(rows(leader, "cluster", "events", "--kind", "kept-evicted")) >= 2, WITHIN)
 
 
 def test_only_a_user_with_alter_on_the_cluster_sees_what_is_kept():

@@ -21,6 +21,7 @@ FAULTS = {
     "a restore conceals a loss": ("src/controller/keeping.cc", "return {wanted, available,", "return {available, available,"),
     "a trim without a controller is forgotten": (HIDDEN, "replica_.log_->setUnreportedEnd(offsets.end);", "{}"),
     "a follower does not hear of such a trim": ("src/replica/partition_leader.cc", "news.unreportedEnd = log().unreportedEnd();", ""),
+    "a diverged replica sets hidden records aside": (PLANNER, "partition.cutHidden = {asked.epochEnd, present->start, present->epoch};", ""),
     "a manifest drops hidden objects": ("src/tier/tiered_partition.cc", "dropBelow(next, partition_->storedStart());", "dropBelow(next, partition_->logStart());"),
 }
 

@@ -11,6 +11,7 @@
 #include "admin/deleted_topics.h"
 #include "api/body_access.h"
 #include "api/common_fields.h"
+#include "api/event_search.h"
 #include "api/kept_survey.h"
 #include "api/metadata_change.h"
 #include "api/previewed.h"
@@ -21,6 +22,8 @@
 #include "base/wording.h"
 #include "controller/keeping.h"
 #include "monitor/finding.h"
+#include "tier/restore/partition.h"
+#include "tier/tiering.h"
 
 namespace mq::api {
 namespace {
@@ -34,6 +37,7 @@ struct RestoredRow {
   std::vector<int64_t> abortedProducers = {};
 
   bool moves() const { return newStart < oldStart; }
+  void addMissing(const std::string& text) { missing += missing.empty() || text.empty() ? text : "; " + text; }
 };
 using RestoredRows = std::vector<RestoredRow>;
 
@@ -95,12 +99,39 @@ RestoredRow plannedRow(int32_t index, const metadata::Hidden* hidden, WallMs sin
   if (plan.available < plan.start)
     losses.push_back(
         fmt::format("the topic's settings would delete the offsets {} to {} again, so raise its retention "
-                    "first",
+                    "or unset its retention.policy first",
                     plan.available, plan.start - 1));
   return {.partition = index,
           .oldStart = starts->visible,
           .newStart = plan.start,
           .missing = fmt::to_string(fmt::join(losses, "; "))};
+}
+
+// The leaders trust the heads. It erases the rows that it has checked from `unchecked`.
+Co<void> addLostHiddenObjects(tier::StoreClient& store, metadata::ImageRef image, TopicId topic,
+                              std::vector<RestoredRow*>& unchecked) {
+  tier::TopicListings listings(store);
+  for (; !unchecked.empty(); unchecked.pop_back()) {
+    RestoredRow& row = *unchecked.back();
+    const std::string lost = co_await tier::describeLostObjects(
+        store, listings, *image->tierHead({topic, row.partition}), {*row.newStart, *row.oldStart});
+    row.addMissing(lost);
+  }
+}
+
+Co<void> checkHiddenObjects(Call& call, metadata::ImageRef image, TopicId topic, RestoredRows& rows) {
+  constexpr Duration kCheckedWithin = 10s;
+  std::vector<RestoredRow*> unchecked;
+  for (RestoredRow& row : rows) {
+    const metadata::TierHeadRef head = image->tierHead({topic, row.partition});
+    if (row.moves() && !head->isEmpty() && *row.newStart < head->end) unchecked.push_back(&row);
+  }
+  Shard& shard = call.context.shard();
+  if (tier::Tiering* tiering = call.context.tieringOf(shard.index()); tiering != nullptr && !unchecked.empty()) {
+    kj::Promise<void> checking = addLostHiddenObjects(tiering->store(), image, topic, unchecked);
+    co_await checking.exclusiveJoin(shard.after(kCheckedWithin));
+  }
+  for (RestoredRow* row : unchecked) row->addMissing("its tiered records could not be checked");
 }
 
 // Of the partitions whose start has moved since that time, or may have. Only its leader knows whether the metadata has
@@ -118,6 +149,7 @@ Co<Result<RestoredRows>> planRecordsRestore(Call& call, metadata::TopicRef topic
     RestoredRow row = plannedRow(index, image->hidden({topic->id, index}).get(), since, starts[index]);
     if (row.moves() || lacksRecords(row)) rows.push_back(std::move(row));
   }
+  co_await checkHiddenObjects(call, image, topic->id, rows);
   co_return std::move(rows);
 }
 
@@ -232,21 +264,50 @@ Json readersOf(admin::Context& context, const std::string& name) {
   return !policy.isOn || (!hasAcl && policy.allowEveryoneIfNoAcl) ? Json() : Json(readers);
 }
 
-Reply restoreOrPlanTopic(Call& call, TopicId id, bool isDryRun) {
+Json topicRestoreResult(Call& call, const TopicId& id, const controller::RestorePlan& plan,
+                        const std::set<std::string>& lostGroups) {
+  RestoredRows rows;
+  for (const controller::RestoredPartition& one : plan.partitions) {
+    rows.push_back({static_cast<int32_t>(rows.size()), std::nullopt, one.start, one.end, one.missing});
+    for (const auto& open : one.aborted) rows.back().abortedProducers.push_back(open.producer.value());
+  }
+  Json result = restoreResult(call, plan.name, id, /*isTopic=*/true, rows);
+  result["readers"] = readersOf(call.context, plan.name);
+  result["groups_without_offsets"] = lostGroups;
+  if (!lostGroups.empty()) result["complete"] = false;
+  return result;
+}
+
+// The plan that is compared with the preview is the one that is committed, so no later loss is accepted unseen.
+Reply restoreKeptTopic(Call& call, TopicId id) {
+  std::set<std::string> lostGroups;
+  if (metadata::KeptTopicRef kept = call.context.image().keptTopic(id))
+    lostGroups = co_await findGroupsWithLostOffsets(call, std::move(kept));
+  Json result;
+  const auto approve = [&](const controller::RestorePlan& plan) -> Result<void> {
+    result = topicRestoreResult(call, id, plan, lostGroups);
+    if (Result<void> same = checkRestoreSeen(call, result); !same) return same;
+    if (call.isDryRun() || call.flag("partial") || lostGroups.empty()) return {};
+    const Result<void> records = controller::checkComplete(plan);
+    return failure(Error::policyViolation, "{}The offsets of {} were not kept: {}.",
+                   records ? "" : records.failure().message + ". ", counted(lostGroups.size(), "group"),
+                   monitor::someOf({lostGroups.begin(), lostGroups.end()}));
+  };
   const admin::TopicRestore wanted{.id = id,
                                    .name = call.has("as") ? call.text("as") : "",
                                    .keepsAll = call.flag("keep_all"),
                                    .acceptsLoss = call.flag("partial"),
-                                   .isDryRun = isDryRun};
+                                   .isDryRun = call.isDryRun(),
+                                   .approve = approve};
   const auto plan = co_await admin::restoreDeletedTopic(call.context, call.principal, wanted);
   if (!plan) co_return plan.failure();
-  RestoredRows rows;
-  for (const controller::RestoredPartition& one : plan->partitions) {
-    rows.push_back({static_cast<int32_t>(rows.size()), std::nullopt, one.start, one.end, one.missing});
-    for (const auto& open : one.aborted) rows.back().abortedProducers.push_back(open.producer.value());
-  }
-  Json result = restoreResult(call, plan->name, id, /*isTopic=*/true, rows);
-  result["readers"] = readersOf(call.context, plan->name);
+  co_await whenBrokersCaughtUp(call);
+  const metadata::Image& image = call.context.image();
+  const metadata::TopicRef topic = image.topic(id);
+  if (const auto hidden = topic ? keptRecordsOf(image, *topic, call.context.settings().restoreWindowMs) : std::nullopt)
+    result["warnings"].push_back(
+        "Records that were deleted before the topic are still hidden. To restore them too, run: " +
+        hidden->restoreCommand());
   co_return std::move(result);
 }
 
@@ -266,15 +327,7 @@ Reply restoreTopic(Call& call, std::vector<Kept> topics) {
     co_return failure(Error::resourceNotFound, "The topic {} was deleted before that time.",
                       quoteShort(call.text("topic")));
   if (topics.size() > 1) co_return ambiguousName(call, topics);
-  if (call.isDryRun() || call.has("seen")) {
-    Result<Json> planned = co_await restoreOrPlanTopic(call, topics.front().id, /*isDryRun=*/true);
-    if (!planned) co_return planned.failure();
-    if (auto same = checkRestoreSeen(call, *planned); !same) co_return same.failure();
-    if (call.isDryRun()) co_return std::move(planned);
-  }
-  Result<Json> result = co_await restoreOrPlanTopic(call, topics.front().id, /*isDryRun=*/false);
-  if (result) co_await whenBrokersCaughtUp(call);
-  co_return std::move(result);
+  co_return co_await restoreKeptTopic(call, topics.front().id);
 }
 
 Reply postRestore(Call& call) {
@@ -295,7 +348,7 @@ constexpr Field kRestoreArguments[] = {
     kKeptIdArgument,
     optional("as", text(1, 249), "Give a deleted topic this name."),
     optional("keep_all", boolean(), "Turn the retention of a deleted topic off.", "false"),
-    optional("partial", boolean(), "Restore what is left, although records are missing.", "false"),
+    optional("partial", boolean(), "Restore what is left, although records or offsets are missing.", "false"),
     optional("if_deleted", boolean(), "Succeed if no records were deleted since `since_ms`.", "false"),
     kSeenArgument,
     kDryRunArgument,
@@ -318,6 +371,7 @@ constexpr Field kRestoreResult[] = {
           "The affected partitions, by number."),
     optional("readers", listOf(text()).orNull(),
              "For a deleted topic, the principals that an ACL allows to read its name; null if everyone may."),
+    optional("groups_without_offsets", listOf(text()), "For a deleted topic, the groups whose offsets were not kept."),
     kSeenResult,
     optional("warnings", listOf(text()), "Present if something needs attention."),
     kDryRunResult,

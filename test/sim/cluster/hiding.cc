@@ -376,6 +376,10 @@ class HidingRun {
     writer_->loseFrom(common);
     start_ = common;
     co_await writer_->pad(random_.between(1, 40));
+    co_await healAll();
+    const auto files = brokerOf(loser).node.disk().mount(std::make_shared<bool>(false), 0);
+    if (files->exists("/data/quarantine/truncated"))
+      violated("erased-gone: node {} has set hidden records aside", loser);
   }
 
   Co<void> checkOrdinaryRetention() {
