@@ -99,6 +99,7 @@ struct DiskSpace {
   bool isInMemory = false;        // tmpfs: a sync costs nothing and protects nothing
   bool keepsReservations = true;  // a write into space that File::reserve() has set aside cannot lack space
   uint64_t reserved = 0;          // of `total`: free, but not available
+  uint32_t inodePercent = 0;      // in use; 0 if their number has no limit
 };
 
 struct Mount {

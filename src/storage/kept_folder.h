@@ -3,7 +3,7 @@
 //   kept/TOPICID-PARTITION.START.MARK.HIGHWATERMARK.COMPACTED.CLEANED.ACKNOWLEDGED
 //
 // The name has the offsets that the catalog would store, so one rename moves the files and their offsets together.
-// A log that never had a record leaves an empty file of that name, which tells it from a log that is lost.
+// A log that never had a record has that name as a line of kept/empty, which tells it from a log that is lost.
 #pragma once
 #include <optional>
 #include <string>

@@ -1,5 +1,6 @@
 // LogDirectory: the logs of deleted topics in kept/. They arrive, are inspected, and return or are deleted.
 #include <algorithm>
+#include <ranges>
 
 #include "runtime/cause.h"
 #include "storage/directory_files.h"
@@ -10,6 +11,10 @@ namespace mq::storage {
 namespace {
 
 constexpr Duration kSparedFor = 60s;  // longer than a request to the controller and the opening of the log
+constexpr std::string_view kEmptyListFile = "kept/empty";
+constexpr uint32_t kInodePercentMax = 90;
+constexpr size_t kEmptyListBytesMax = 256_MiB;
+constexpr Duration kEmptyListWrittenEvery = 50ms;
 
 std::string keptName(const KeptFolder& folder) { return fmt::format("{}/{}", kKeptDirectory, folder.name()); }
 
@@ -47,15 +52,21 @@ KeptCopy recoveredCopy(const KeptFolder& folder, const RecoveredLog& log) {
 void LogDirectory::State::findKept() {
   FileSystem& files = shard.files();
   if (!files.exists(path(kKeptDirectory))) return;
+  if (files.exists(path(kEmptyListFile))) {
+    const std::string lines = files.readFile(path(kEmptyListFile), kEmptyListBytesMax);
+    for (const auto line : std::views::split(lines, '\n'))
+      if (const auto folder = KeptFolder::parse(std::string_view(line))) kept[folder->id] = {.folder = *folder};
+  }
   for (const DirectoryEntry& entry : files.list(path(kKeptDirectory))) {
     const std::optional<KeptFolder> folder = KeptFolder::parse(entry.name);
-    if (!folder) continue;
-    const uint64_t bytes = entry.isDirectory ? bytesInDirectory(files, path(keptName(*folder))) : 0;
-    kept[folder->id] = {.folder = *folder, .hasFiles = entry.isDirectory, .bytes = bytes};
+    if (!folder || !entry.isDirectory) continue;
+    kept[folder->id] = {.folder = *folder, .hasFiles = true, .bytes = bytesInDirectory(files, path(keptName(*folder)))};
   }
 }
 
-bool LogDirectory::State::isNearlyFull() const { return space.available < 2 * floorBytes(space); }
+bool LogDirectory::State::isNearlyFull() const {
+  return space.available < 2 * floorBytes(space) || space.inodePercent >= kInodePercentMax;
+}
 
 Co<std::shared_ptr<void>> LogDirectory::State::holdKept(TopicIdPartition id) {
   while (!heldKept->ids.insert(id).second) co_await heldKept->released.wait();
@@ -83,13 +94,18 @@ Co<bool> LogDirectory::State::keep(std::string directory, TopicIdPartition id, s
   });
   if (!hasFiles && folder.acknowledged != Offset(0)) co_return false;
   if (kept.contains(id)) co_await removeKept(id);  // it is from an earlier deletion
-  bool isKept = !isLink && !(hasFiles && isNearlyFull());
+  if (!hasFiles) {
+    kept[id] = {.folder = folder};
+    emptyList.unwritten += '\n' + folder.name();
+    writeEmptyListSoon();
+    co_return true;
+  }
+  bool isKept = !isLink && !isNearlyFull();
   try {
     if (isKept) {
-      co_await runRetrying(Pool::sync, [&files, from, to, parent, hasFiles] {
+      co_await runRetrying(Pool::sync, [&files, from, to, parent] {
         makeDurably(files, parent);
-        if (hasFiles) return files.rename(from, to);
-        files.open(to, OpenMode::create);
+        files.rename(from, to);
       });
     }
   } catch (const kj::Exception& reason) {
@@ -97,12 +113,62 @@ Co<bool> LogDirectory::State::keep(std::string directory, TopicIdPartition id, s
     isKept = false;
   }
   if (!isKept) {
-    if (hasFiles) evicted.push_back(id);
+    evicted.push_back(id);
     co_return false;
   }
-  kept[id] = {.folder = folder, .hasFiles = hasFiles, .bytes = bytes};
-  if (hasFiles) co_await syncKept();  // if a power cut takes the empty file, a restore is only more cautious
+  kept[id] = {.folder = folder, .hasFiles = true, .bytes = bytes, .wasOpenInThisRun = ofOpenLog.has_value()};
+  co_await syncKept();
   co_return true;
+}
+
+void LogDirectory::State::writeEmptyListSoon() {
+  if (!std::exchange(emptyList.isWriting, true)) tasks.add(writeEmptyList());
+}
+
+kj::Promise<void> LogDirectory::State::storeEmptyList() {
+  auto stored = kj::newPromiseAndFulfiller<void>();
+  emptyList.awaitingStore.push_back(kj::mv(stored.fulfiller));
+  writeEmptyListSoon();
+  return kj::mv(stored.promise);
+}
+
+// New lines are appended without a sync: if a line is lost, a restore is only more cautious. But a line that outlived
+// its entry could make a later log of that partition pass for empty, so without space the whole list goes.
+Co<void> LogDirectory::State::writeEmptyList() {
+  while (!emptyList.unwritten.empty() || !emptyList.awaitingStore.empty()) {
+    auto awaiting = std::exchange(emptyList.awaitingStore, {});
+    std::string lines = std::exchange(emptyList.unwritten, {});
+    const bool isWhole = !awaiting.empty();
+    if (isWhole) {
+      lines.clear();
+      for (const auto& [id, entry] : kept)
+        if (!entry.hasFiles && !entry.isLeaving) lines += '\n' + entry.folder.name();
+    }
+    auto write = [&files = shard.files(), parent = path(kKeptDirectory), list = path(kEmptyListFile), lines, isWhole] {
+      try {
+        makeDurably(files, parent);
+        if (isWhole && !lines.empty()) return files.replaceFile(list, lines);
+        if (!isWhole) {
+          const FileRef file = files.open(list, OpenMode::create);
+          file->write(file->size(), asBytes(lines));
+        }
+      } catch (const kj::Exception& reason) {
+        if (!isNoSpace(reason) || isShortage(reason)) throw;
+      }
+      if (!isWhole || !files.exists(parent)) return;
+      removeUnlessGone(files, list);
+      files.syncDirectory(parent);
+    };
+    try {
+      co_await runRetrying(Pool::sync, std::move(write));
+      for (auto& waiter : awaiting) waiter->fulfill();
+    } catch (const kj::Exception& reason) {
+      if (!isNoSpace(reason)) fail("writing " + path(kEmptyListFile), reason);
+      for (auto& waiter : awaiting) waiter->reject(kj::cp(reason));
+    }
+    if (emptyList.awaitingStore.empty() && !closingSince) co_await shard.after(kEmptyListWrittenEvery);
+  }
+  emptyList.isWriting = false;
 }
 
 kj::Promise<void> LogDirectory::State::syncKept() {
@@ -121,8 +187,9 @@ Co<bool> LogDirectory::State::takeBack(TopicPartition name, TopicId topic) {
   const KeptFolder folder = kept.at(id).folder;
   const std::string to = path(directoryName(name));
   if (!kept.at(id).hasFiles || co_await runRetrying(Pool::read, [&files, to] { return files.exists(to); })) {
+    const bool hadFiles = kept.at(id).hasFiles;
     co_await removeKept(id);
-    co_await syncKept();  // a later deletion must not find it
+    if (hadFiles) co_await syncKept();  // a later deletion must not find it
     co_return false;
   }
   open[name].wasKept = true;
@@ -150,12 +217,19 @@ Co<std::optional<KeptCopy>> LogDirectory::State::inspectKept(TopicIdPartition id
     copy.end = Offset(0);
     co_return copy;
   }
-  const RecoverySettings how{.topic = id.topic, .mark = folder.mark, .start = folder.start, .now = shard.wallNow()};
+  const RecoverySettings how{.topic = id.topic,
+                             .readsDisk = !entry.wasOpenInThisRun,
+                             .mark = folder.mark,
+                             .start = folder.start,
+                             .now = shard.wallNow()};
+  entry.inspected = nullptr;
   try {
-    copy = co_await runRetrying(Pool::background,
-                                [&files = shard.files(), directory = path(keptName(folder)), folder, how] {
-                                  return recoveredCopy(folder, recoverLog(files, directory, how));
-                                });
+    auto recover = [&files = shard.files(), directory = path(keptName(folder)), how] {
+      return std::make_shared<const RecoveredLog>(recoverLog(files, directory, how));
+    };
+    const std::shared_ptr<const RecoveredLog> log = co_await runRetrying(Pool::background, std::move(recover));
+    copy = recoveredCopy(folder, *log);
+    if (spares && !copy.isDamaged) entry.inspected = log;
   } catch (const kj::Exception& reason) {
     if (causeOf(reason) == Cause::failedSync) fail("recovering " + path(keptName(folder)), reason);
     shard.log().warning("log-damaged", "{} cannot be read: {}", path(keptName(folder)), describe(reason));
@@ -187,7 +261,7 @@ Co<void> LogDirectory::State::removeKept(TopicIdPartition id) {
     }
     co_await unlinkDirectory(doomed);
   } else {
-    co_await runRetrying(Pool::sync, [&files, file = path(name)] { removeUnlessGone(files, file); });
+    co_await storeEmptyList();
   }
   kept.erase(id);
 }

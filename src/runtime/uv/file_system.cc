@@ -395,13 +395,16 @@ class RealFileSystem final : public FileSystem {
     }
     struct statfs kind;
     if (::statfs(path.c_str(), &kind) != 0) kind.f_type = 0;
-    return {.total = static_cast<uint64_t>(status.f_blocks) * status.f_frsize,
-            .available = static_cast<uint64_t>(status.f_bavail) * status.f_frsize,
-            .isInMemory = kind.f_type == TMPFS_MAGIC,
-            // btrfs and ZFS copy on write, and overlayfs or a network file system may lie on either.
-            .keepsReservations = kind.f_type == EXT4_SUPER_MAGIC || kind.f_type == XFS_SUPER_MAGIC,
-            .reserved =
-                static_cast<uint64_t>(status.f_bfree - std::min(status.f_bfree, status.f_bavail)) * status.f_frsize};
+    return {
+        .total = static_cast<uint64_t>(status.f_blocks) * status.f_frsize,
+        .available = static_cast<uint64_t>(status.f_bavail) * status.f_frsize,
+        .isInMemory = kind.f_type == TMPFS_MAGIC,
+        // btrfs and ZFS copy on write, and overlayfs or a network file system may lie on either.
+        .keepsReservations = kind.f_type == EXT4_SUPER_MAGIC || kind.f_type == XFS_SUPER_MAGIC,
+        .reserved = static_cast<uint64_t>(status.f_bfree - std::min(status.f_bfree, status.f_bavail)) * status.f_frsize,
+        .inodePercent = status.f_files <= status.f_favail
+                            ? 0
+                            : static_cast<uint32_t>((status.f_files - status.f_favail) * 100 / status.f_files)};
   }
 
   Mount mountOf(const std::string& path) override {

@@ -98,12 +98,37 @@ TEST_CASE("kept: a log without records differs from a lost one") {
   KeptSite site(false);
   site.open(1);
   site.remove(1, Removal::kept);
+  site.sleep(100ms);
   site.node.kill();
   site.start();
   const KeptCopy copy = site.inspect().at(0);
   CHECK((copy.partition == 1 && copy.isWhole() && copy.end == Offset(0)));
   site.open(1);
   CHECK(site.inspect().empty());
+  site.node.crash();
+  site.start();
+  CHECK(site.inspect().empty());
+}
+
+TEST_CASE("kept: logs without records share one file") {
+  KeptSite site(false);
+  for (const int32_t index : {1, 2, 3}) site.open(index);
+  for (const int32_t index : {1, 2, 3}) site.remove(index, Removal::kept);
+  site.sleep(100ms);
+  CHECK(site.files().list("/data/kept").size() == 1);
+  site.open(2);
+  site.node.crash();
+  site.start();
+  CHECK(site.inspect().size() == 2);
+}
+
+TEST_CASE("kept: a log that a restore has inspected opens as it was found") {
+  KeptSite site(false);
+  site.remove(0, Removal::kept);
+  CHECK(site.inspect(true).at(0).isWhole());
+  site.takeBack();
+  CHECK(site.append(0, 3));
+  site.restart();
 }
 
 TEST_CASE("kept: a copy without one of its segments is not whole") {
