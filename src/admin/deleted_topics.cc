@@ -1,7 +1,39 @@
 #include "admin/deleted_topics.h"
 
+#include "tier/restore/partition.h"
+#include "tier/tiering.h"
+
 namespace mq::admin {
 namespace {
+
+constexpr Duration kStoreCheckedWithin = 15s;  // the brokers spare their logs for a minute
+
+Co<void> addLostObjects(tier::StoreClient& store, const metadata::KeptTopic& kept, controller::RestorePlan& plan,
+                        std::set<int32_t>& unchecked) {
+  tier::TopicListings listings(store);
+  for (const int32_t index : std::set(unchecked)) {
+    controller::RestoredPartition& partition = plan.partitions[static_cast<size_t>(index)];
+    const std::string lost = co_await tier::describeLostObjects(store, listings, *kept.tierHeads.at(index),
+                                                                {partition.start, partition.localStart});
+    partition.addMissing(lost);
+    unchecked.erase(index);
+  }
+}
+
+// The controller sees only the brokers' logs.
+Co<void> checkTieredRecords(Context& context, metadata::KeptTopicRef kept, controller::RestorePlan& plan) {
+  std::set<int32_t> unchecked;
+  for (const auto& [index, head] : kept->tierHeads) {
+    const controller::RestoredPartition& partition = plan.partitions.at(static_cast<size_t>(index));
+    if (!head->isEmpty() && partition.start < partition.localStart) unchecked.insert(index);
+  }
+  if (tier::Tiering* tiering = context.tieringOf(context.shard().index()); tiering != nullptr && !unchecked.empty()) {
+    kj::Promise<void> checking = addLostObjects(tiering->store(), *kept, plan, unchecked);
+    co_await checking.exclusiveJoin(context.shard().after(kStoreCheckedWithin));
+  }
+  for (const int32_t index : unchecked)
+    plan.partitions[static_cast<size_t>(index)].addMissing("its tiered records could not be checked");
+}
 
 void auditKeptTopic(Context& context, const Principal& principal, std::string_view action, const std::string& name,
                     Error outcome) {
@@ -16,11 +48,17 @@ Co<Result<controller::RestorePlan>> restoreDeletedTopic(Context& context, const 
     co_return allowed.failure();
   controller::RestoreKeptTopicRequest request{restore.id, restore.name, restore.keepsAll, restore.acceptsLoss};
   // A name that is taken needs no look at the logs.
-  Result<controller::RestorePlan> plan = controller::planTopicRestore(context.image(), context.settings(), request);
+  Result<controller::RestorePlan> plan = controller::planTopicRestore(context.image(), context.config(), request);
   if (!plan) co_return plan;
   request.reports = co_await context.inspectKept(restore.id, !restore.isDryRun);
-  plan = controller::planTopicRestore(context.image(), context.settings(), request);
-  if (!plan || restore.isDryRun) co_return plan;
+  plan = controller::planTopicRestore(context.image(), context.config(), request);
+  if (!plan) co_return plan;
+  co_await checkTieredRecords(context, context.image().keptTopic(restore.id), *plan);
+  if (const Result<void> approved = restore.approve ? restore.approve(*plan) : Result<void>(); !approved)
+    co_return approved.failure();
+  if (restore.isDryRun) co_return plan;
+  if (const Result<void> complete = controller::checkComplete(*plan); !complete && !restore.acceptsLoss)
+    co_return complete.failure();
   const auto answer = co_await context.controllerFor(principal).ask(std::move(request));
   auditKeptTopic(context, principal, "RestoreTopic", plan->name, answer.errorCode());
   if (!answer) co_return answer.failure();

@@ -1,5 +1,6 @@
 // Restoring and erasing the deleted topics that the cluster keeps. Both need Alter on the cluster.
 #pragma once
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,8 @@ struct TopicRestore {
   bool keepsAll = false;
   bool acceptsLoss = false;
   bool isDryRun = false;
+  // Sees the plan that will be committed, and may refuse it. May be null.
+  std::function<Result<void>(const controller::RestorePlan&)> approve = nullptr;
 };
 
 // Has the brokers inspect their logs, and resolves once the topic exists again. A dry run does not fail for missing

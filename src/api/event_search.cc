@@ -5,6 +5,7 @@
 #include "admin/context.h"
 #include "api/service.h"
 #include "api/typed_json.h"
+#include "coordinator/expiry_listener.h"
 #include "monitor/history/changes.h"
 #include "monitor/history/event_kinds.h"
 #include "monitor/history/event_store.h"
@@ -87,7 +88,8 @@ Co<std::vector<Event>> findRecentChanges(Call& call, std::vector<std::string> su
   });
   // Programs make many of these, which must not hide the others.
   EventQuery ofFrequent = query;
-  ofFrequent.kinds = {"topic-created", "offsets-changed", "offsets-expired", "transaction-expired"};
+  ofFrequent.kinds = {"topic-created", "offsets-changed", "offsets-expired", "transaction-expired",
+                      "kept-offsets-lost"};
   std::erase_if(query.kinds, [&](const std::string& kind) { return std::ranges::count(ofFrequent.kinds, kind) > 0; });
   Co<FoundEvents> findingFrequent = findEvents(call, std::move(ofFrequent), silent);
   FoundEvents found = co_await findEvents(call, std::move(query), std::move(silent));
@@ -98,6 +100,22 @@ Co<std::vector<Event>> findRecentChanges(Call& call, std::vector<std::string> su
     if (event.isAdministrative() && monitor::keepVisible(call.context, call.principal, event))
       visible.push_back(std::move(event));
   co_return std::move(visible);
+}
+
+Co<std::set<std::string>> findGroupsWithLostOffsets(Call& call, metadata::KeptTopicRef kept) {
+  constexpr std::string_view kGroupPrefix = "group:";
+  constexpr size_t kLossesMax = 1000;
+  EventQuery query{
+      .kinds = {std::string(coordinator::kKeptOffsetsLost)}, .topic = kept->topic->name, .limit = kLossesMax};
+  const FoundEvents found = co_await findEvents(call, std::move(query));
+  const std::string id = kept->topic->id.toString(), deleted = fmt::to_string(kept->deleted.value());
+  std::set<std::string> groups;
+  for (const Event& event : found.events)
+    for (const controller::Change& change : event.changes)
+      if (change.values.size() == 1 && change.values[0].name == id && change.values[0].from == deleted &&
+          change.subject.starts_with(kGroupPrefix))
+        groups.insert(change.subject.substr(kGroupPrefix.size()));
+  co_return groups;
 }
 
 Reply keepCopiedEvent(Call& call) {

@@ -18,6 +18,9 @@ Co<FoundEvents> findEvents(Call& call, EventQuery query, std::set<NodeId> silent
 // The recent administrative events that affect one of the subjects (empty: any), as far as the principal may see them.
 Co<std::vector<Event>> findRecentChanges(Call& call, std::vector<std::string> subjects, std::set<NodeId> silent = {});
 
+// The groups whose offsets in this deleted topic were dropped. Checks no access.
+Co<std::set<std::string>> findGroupsWithLostOffsets(Call& call, metadata::KeptTopicRef kept);
+
 // Checks no access either. `status` must outlive the promise.
 Co<monitor::GroupHistory> findGroupHistory(Call& call, const coordinator::GroupStatus& status);
 

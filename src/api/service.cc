@@ -80,7 +80,8 @@ void Service::countFindings() {
 
 void Service::copyToOtherBrokers(const monitor::Event& event) {
   // Thousands of groups can expire at once, which must leave room for what an operator does.
-  const bool isExpiry = event.kind == coordinator::kOffsetsExpired || event.kind == coordinator::kTransactionExpired;
+  const bool isExpiry = event.kind == coordinator::kOffsetsExpired || event.kind == coordinator::kTransactionExpired ||
+                        event.kind == coordinator::kKeptOffsetsLost;
   const size_t inFlightMax = isExpiry ? kCopiesInFlightMax / 2 : kCopiesInFlightMax;
   for (const auto& [id, broker] : context_.image().brokers()) {
     if (id == context_.node() || broker->fenced || copiesInFlight_[id] >= inFlightMax) continue;

@@ -25,6 +25,34 @@ metadata::Retention retentionOf(const config::TopicSettings& settings) {
   return settings.cleanup.deletes ? fileRetentionOf(settings).limits : metadata::Retention{};
 }
 
+config::TopicSettings retentionDefaultsOf(const metadata::Image& image, NodeId node, const config::BrokerConfig& own) {
+  config::Overrides clusterWide = *image.configs({metadata::ResourceType::broker, ""});
+  if (const metadata::Broker* broker = image.broker(node); broker != nullptr && broker->retention) {
+    clusterWide.try_emplace("log.retention.ms", fmt::to_string(broker->retention->limits.ms));
+    clusterWide.try_emplace("log.retention.bytes", fmt::to_string(broker->retention->limits.bytes));
+    clusterWide.try_emplace("log.cleanup.policy", broker->retention->deletes ? "delete" : "compact");
+  }
+  const metadata::ConfigsRef dynamic = image.configs({metadata::ResourceType::broker, fmt::to_string(node.value())});
+  return own.withDynamic(clusterWide, *dynamic).settings().topicDefaults;
+}
+
+std::vector<config::TopicSettings> retentionDefaultsOfBrokers(const metadata::Image& image,
+                                                              const config::BrokerConfig& own) {
+  std::vector<config::TopicSettings> all;
+  const metadata::Broker* previous = nullptr;
+  const auto hasOwnSettings = [&](NodeId node) {
+    return !image.configs({metadata::ResourceType::broker, fmt::to_string(node.value())})->empty();
+  };
+  for (const auto& [node, broker] : image.brokers()) {
+    const bool isLikePrevious = previous != nullptr && previous->retention == broker->retention &&
+                                !hasOwnSettings(node) && !hasOwnSettings(previous->id);
+    if (!isLikePrevious) all.push_back(retentionDefaultsOf(image, node, own));
+    previous = broker.get();
+  }
+  if (all.empty()) all.push_back(retentionDefaultsOf(image, kNoNode, own));
+  return all;
+}
+
 RecordsRestore planRestore(const metadata::Hidden* hidden, WallMs since, Offset storedStart, Offset visibleStart,
                            Offset retainedFrom) {
   if (hidden == nullptr) return {visibleStart, visibleStart, visibleStart};

@@ -21,6 +21,11 @@ NotKept whyNotKept(const metadata::Image& image, const config::BrokerSettings& s
 // Unlimited without cleanup.policy=delete.
 metadata::Retention retentionOf(const config::TopicSettings& settings);
 metadata::FileRetention fileRetentionOf(const config::TopicSettings& defaults);
+// The topic defaults of a broker, as far as retention goes. `own` stands in for a file that is not recorded.
+config::TopicSettings retentionDefaultsOf(const metadata::Image& image, NodeId node, const config::BrokerConfig& own);
+// Those that any broker has; never none.
+std::vector<config::TopicSettings> retentionDefaultsOfBrokers(const metadata::Image& image,
+                                                              const config::BrokerConfig& own);
 
 // What a restore can do for one partition of a live topic: wanted <= available <= start <= its visible start.
 struct RecordsRestore {

@@ -42,6 +42,7 @@ class PartitionRestorer {
     restored.end = copy != nullptr ? std::max(copy->end, tieredEnd) : tieredEnd;
     restored.start = copy != nullptr && head_.isEmpty() ? std::max(copy->start, head_.start) : head_.start;
     if (hidden_) restored.start = std::clamp(hidden_->start, restored.start, restored.end);
+    restored.localStart = copy != nullptr && copy->end >= tieredEnd ? std::min(copy->start, tieredEnd) : tieredEnd;
     if (copy != nullptr) restored.aborted = copy->transactions;
     if (!isComplete) restored.missing = describeMissing(copy, restored.end);
 
@@ -171,12 +172,20 @@ class PartitionRestorer {
   std::map<NodeId, int64_t>& loads_;
 };
 
+metadata::Retention longestRetention(std::span<const config::TopicSettings> defaults,
+                                     const metadata::Configs& configs) {
+  metadata::Retention longest{0, 0};
+  for (const config::TopicSettings& each : defaults)
+    longest = longerOf(longest, retentionOf(config::resolveTopic(each, configs)));
+  return longest;
+}
+
 // A retention that was lowered before the deletion, or a default that was lowered since, would delete records at once.
-metadata::Configs restoredConfigs(const metadata::KeptTopic& kept, const config::TopicSettings& defaults,
-                                  bool keepsAll) {
+metadata::Configs restoredConfigs(const metadata::KeptTopic& kept, const metadata::Image& image,
+                                  const config::BrokerConfig& config, bool keepsAll) {
   metadata::Configs configs = *kept.configs;
-  const config::TopicSettings settings = config::resolveTopic(defaults, configs);
-  const metadata::Retention present = retentionOf(settings);
+  const config::TopicSettings settings = config::resolveTopic(config.settings().topicDefaults, configs);
+  const metadata::Retention present = longestRetention(retentionDefaultsOfBrokers(image, config), configs);
   const metadata::Retention wanted = keepsAll ? metadata::Retention() : longerOf(present, kept.retention);
   if (keepsAll || wanted.ms != present.ms) configs["retention.ms"] = fmt::to_string(wanted.ms);
   if (keepsAll || wanted.bytes != present.bytes) configs["retention.bytes"] = fmt::to_string(wanted.bytes);
@@ -203,12 +212,13 @@ Result<void> checkComplete(const RestorePlan& plan) {
                  fmt::join(named, "; "), count > kNamedMax ? fmt::format("; and {} more", count - kNamedMax) : "");
 }
 
-Result<RestorePlan> planTopicRestore(const metadata::Image& image, const config::BrokerSettings& settings,
+Result<RestorePlan> planTopicRestore(const metadata::Image& image, const config::BrokerConfig& config,
                                      const RestoreKeptTopicRequest& request) {
+  const config::BrokerSettings& settings = config.settings();
   const metadata::KeptTopicRef kept = image.keptTopic(request.id);
   if (!kept) return failure(Error::unknownTopicId, "No deleted topic with the id {} is kept.", request.id);
   RestorePlan plan{.name = request.name.empty() ? kept->topic->name : request.name,
-                   .configs = restoredConfigs(*kept, settings.topicDefaults, request.keepsAll),
+                   .configs = restoredConfigs(*kept, image, config, request.keepsAll),
                    .partitions = {}};
   if (Result<void> isFree = checkFreeTopicName(image, plan.name); !isFree) return isFree.failure();
   if (metadata::isInternal(plan.name))
@@ -237,18 +247,26 @@ Result<RestorePlan> planTopicRestore(const metadata::Image& image, const config:
   return plan;
 }
 
+std::set<NodeId> groupCoordinatorsOf(const metadata::Image& image) {
+  std::set<NodeId> leaders;
+  if (const metadata::TopicRef topic = image.topic("__consumer_offsets"))
+    for (const metadata::PartitionRef& partition : topic->partitions) leaders.insert(partition->leader);
+  leaders.erase(kNoNode);
+  return leaders;
+}
+
 std::optional<metadata::Record> recordKeepingTopic(const Now& now, const config::BrokerSettings& settings,
+                                                   std::span<const config::TopicSettings> defaults,
                                                    const metadata::Topic& topic) {
   if (whyNotKept(now.image, settings, topic) != NotKept::no) return std::nullopt;
-  metadata::Retention retention =
-      retentionOf(config::resolveTopic(settings.topicDefaults, *now.image.topicConfigs(topic.name)));
+  metadata::Retention retention = longestRetention(defaults, *now.image.topicConfigs(topic.name));
   if (const metadata::FormerRetention* former = now.image.formerRetention(topic.id))
     retention = longerOf(retention, former->limits);
   return metadata::KeptTopicRecord{topic.id, now.wall.value(), retention.ms, retention.bytes, {}};
 }
 
 Plan<Result<void>> Planner::restoreKeptTopic(Now now, const RestoreKeptTopicRequest& request) const {
-  const Result<RestorePlan> plan = planTopicRestore(now.image, effective(now.image).settings(), request);
+  const Result<RestorePlan> plan = planTopicRestore(now.image, effective(now.image), request);
   if (!plan) return {plan.failure(), {}};
   if (Result<void> complete = checkComplete(*plan); !complete && !request.acceptsLoss) return {complete, {}};
   if (now.space != Space::plenty) return {noSpace(), {}};

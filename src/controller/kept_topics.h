@@ -1,6 +1,7 @@
 // The decisions about deleted topics that are kept (metadata::KeptTopic): what a restore brings back, and from where.
 // Pure.
 #pragma once
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,9 +17,12 @@ struct RestoredPartition {
   NodeId leader = kNoNode;
   Offset start{0};  // as clients see it
   Offset end{0};
+  Offset localStart{0};      // the records below it are only in the tiered store
   std::string missing = {};  // empty: nothing is. Otherwise it says which records are or may be, and why
   std::vector<storage::OpenTransaction> aborted = {};
   metadata::Partition state = {};
+
+  void addMissing(const std::string& text) { missing += missing.empty() || text.empty() ? text : "; " + text; }
 };
 
 struct RestorePlan {
@@ -29,9 +33,12 @@ struct RestorePlan {
 
 // Missing records are no failure here. Errors: UNKNOWN_TOPIC_ID, those of a topic's creation, and BROKER_NOT_AVAILABLE
 // if a broker has stopped since its report.
-Result<RestorePlan> planTopicRestore(const metadata::Image& image, const config::BrokerSettings& settings,
+Result<RestorePlan> planTopicRestore(const metadata::Image& image, const config::BrokerConfig& config,
                                      const RestoreKeptTopicRequest& request);
 // POLICY_VIOLATION, which names the first partitions that lack records.
 Result<void> checkComplete(const RestorePlan& plan);
+
+// The leaders of __consumer_offsets.
+std::set<NodeId> groupCoordinatorsOf(const metadata::Image& image);
 
 }  // namespace mq::controller

@@ -143,6 +143,16 @@ Result<void> checkReplicas(const Placement& placement, const std::vector<NodeId>
   return {};
 }
 
+// A release that lacks these settings would refuse every later change of the brokers' settings.
+void unsetRestoreSettings(const Image& image, std::vector<Record>& records) {
+  std::vector<ConfigResource> resources = {{ResourceType::broker, ""}};
+  for (const auto& [id, broker] : image.brokers())
+    resources.push_back({ResourceType::broker, fmt::to_string(id.value())});
+  for (const ConfigResource& resource : resources)
+    for (const auto& [name, value] : *image.configs(resource))
+      if (name.starts_with("log.restore.")) records.push_back(configRecord(resource, name, std::nullopt));
+}
+
 Failure nameCollision(std::string_view name, std::string_view other) {
   return failure(Error::invalidTopicException,
                  "Topic '{}' collides with existing topic: {} ('.' and '_' are one character in metric names).", name,
@@ -339,6 +349,7 @@ Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequ
   Plan<DeleteTopicsResponse> plan;
   Records records(now);
   const config::BrokerSettings settings = effective(now.image).settings();
+  const std::vector<config::TopicSettings> defaults = retentionDefaultsOfBrokers(now.image, options_.config);
   auto names = countOf(request.topics, [](const TopicSelector& t) { return std::string_view(t.name); });
   auto ids = countOf(request.topics, [](const TopicSelector& t) { return t.id; });
   std::set<std::pair<std::string_view, TopicId>> answered;
@@ -374,7 +385,7 @@ Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequ
                        "The promotion of {} has not finished, so its source would stay fenced. Promote or return it "
                        "first. Without a source, promote it with --force; see: mq help migration",
                        topic->name);
-      const std::optional<Record> kept = recordKeepingTopic(now, settings, *topic);
+      const std::optional<Record> kept = recordKeepingTopic(now, settings, defaults, *topic);
       std::vector<Record> item = kept ? std::vector<Record>() : tierRecordsForErasure(now.image.stateOf(topic));
       if (auto name = linkRecordForDeletion(now.image, *topic)) item.push_back(std::move(*name));
       item.push_back(kept.value_or(metadata::RemoveTopicRecord{topic->id, {}}));
@@ -618,6 +629,7 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
     if (wish.name == metadata::kClusterVersion && wish.level < metadata::kClusterVersionRestore) {
       if (Result<void> empty = checkNothingKept(now.image); !empty) return {empty.failure(), {}};
       std::ranges::move(recordsForgettingHidden(now.image), std::back_inserter(plan.records));
+      unsetRestoreSettings(now.image, plan.records);
     }
     plan.records.push_back(metadata::FeatureRecord{wish.name, wish.level, {}});
   }

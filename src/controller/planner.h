@@ -134,8 +134,9 @@ Failure noSpace();
 // Keeps the name of a promoted topic, so that its link does not copy it again.
 std::optional<metadata::Record> linkRecordForDeletion(const metadata::Image& image, const metadata::Topic& topic);
 
-// The record that deletes a topic and keeps it. nullopt: this one is not kept.
+// The record that deletes a topic and keeps it. nullopt: this one is not kept. `defaults` are those of the brokers.
 std::optional<metadata::Record> recordKeepingTopic(const Now& now, const config::BrokerSettings& settings,
+                                                   std::span<const config::TopicSettings> defaults,
                                                    const metadata::Topic& topic);
 
 // Kafka's rules; the message says which one is broken.

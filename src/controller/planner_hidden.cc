@@ -101,6 +101,18 @@ void storeHidden(std::vector<metadata::Record>& records, const metadata::Image& 
     records.push_back(metadata::recordOf(id, next.steps.empty() ? nullptr : &next));
 }
 
+// The proposal of a new leader forgets the hidden records that its log lacks. A diverged replica must not.
+void storeCut(std::vector<metadata::Record>& records, const metadata::Image& image,
+              const AlterHiddenRequest::Partition& asked) {
+  const metadata::HiddenRef present = image.hidden(asked.id);
+  if (!present || present->epoch >= asked.leaderEpoch || present->start <= asked.epochEnd) return;
+  metadata::Partition partition = *image.partition(asked.id);
+  partition.cutHidden = {asked.epochEnd, present->start, present->epoch};
+  ++partition.partitionEpoch;
+  records.emplace_back(
+      metadata::PartitionsRecord{asked.id.topic, asked.id.partition, {metadata::recordOf(partition)}, {}});
+}
+
 // nullopt: nothing changes.
 std::optional<Hidden> afterExpiry(const Hidden& present, WallMs now, int64_t windowMs) {
   const auto countOlder = [&](WallMs HidingStep::* time) {
@@ -117,18 +129,6 @@ std::optional<Hidden> afterExpiry(const Hidden& present, WallMs now, int64_t win
   if (forgotten > 0) next.isQueue = false;  // the first step of a queue has all its trims
   joinFirstSteps(next, forgotten);
   return next == present ? std::nullopt : std::optional(std::move(next));
-}
-
-// The topic defaults of a broker, as far as retention goes. `own` stands in for a file that is not recorded.
-config::TopicSettings retentionDefaultsOf(const metadata::Image& image, NodeId node, const config::BrokerConfig& own) {
-  config::Overrides clusterWide = *image.configs({metadata::ResourceType::broker, ""});
-  if (const metadata::Broker* broker = image.broker(node); broker != nullptr && broker->retention) {
-    clusterWide.try_emplace("log.retention.ms", fmt::to_string(broker->retention->limits.ms));
-    clusterWide.try_emplace("log.retention.bytes", fmt::to_string(broker->retention->limits.bytes));
-    clusterWide.try_emplace("log.cleanup.policy", broker->retention->deletes ? "delete" : "compact");
-  }
-  const metadata::ConfigsRef dynamic = image.configs({metadata::ResourceType::broker, fmt::to_string(node.value())});
-  return own.withDynamic(clusterWide, *dynamic).settings().topicDefaults;
 }
 
 bool mayChangeRetention(const metadata::Record& record) {
@@ -151,6 +151,7 @@ Plan<AlterPartitionsResponse> Planner::alterHidden(Now now, const AlterHiddenReq
     if (!next) return next.failure();
     if (now.space == Space::none) return noSpace();
     storeHidden(plan.records, now.image, asked.id, *next);
+    storeCut(plan.records, now.image, asked);
     return {};
   };
   for (const auto& asked : request.partitions) plan.response.partitions.push_back({asked.id, decide(asked)});
@@ -185,6 +186,7 @@ Plan<Result<void>> Planner::restoreRecords(Now now, const RestoreRecordsRequest&
     next.limitTo(start);
     storeHidden(plan.records, now.image, id, next);
     metadata::Partition partition = *topic->partition(index);
+    if (start < partition.cutHidden.from) partition.cutHidden = {};
     ++partition.partitionEpoch;
     plan.records.emplace_back(metadata::PartitionsRecord{topic->id, index, {metadata::recordOf(partition)}, {}});
   }
@@ -241,8 +243,12 @@ void Planner::addFormerRetentions(Now now, std::vector<metadata::Record>& record
   using Defaults = std::pair<config::TopicSettings, config::TopicSettings>;  // before and after
   std::vector<Defaults> kinds;
   bool changesDefaults = false;
-  for (const auto& [node, broker] : now.image.brokers()) {
-    Defaults kind{retentionDefaultsOf(now.image, node, options_.config),
+  for (const auto& [node, broker] : next->brokers()) {
+    // A new broker will take over partitions, so it is compared with the first of the others.
+    const bool isNew = now.image.broker(node) == nullptr;
+    if (isNew && now.image.brokers().empty()) continue;
+    const NodeId former = isNew ? now.image.brokers().begin()->first : node;
+    Defaults kind{retentionDefaultsOf(now.image, former, options_.config),
                   retentionDefaultsOf(*next, node, options_.config)};
     changesDefaults |= fileRetentionOf(kind.first) != fileRetentionOf(kind.second);
     if (std::ranges::count(kinds, kind) == 0) kinds.push_back(std::move(kind));

@@ -67,6 +67,7 @@ struct GroupSettings {
   security::AccessPolicy access;  // a regular expression matches only topics that its member may describe
   std::shared_ptr<ClientMemory> memory = std::make_shared<ClientMemory>();  // of the node
   ExpiryListener onExpiry = nullptr;
+  bool isClustered = false;  // otherwise the node's metadata is never behind
 };
 
 inline constexpr size_t kHistoryMax = 32;  // rebalances that a group remembers

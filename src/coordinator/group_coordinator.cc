@@ -7,6 +7,7 @@ namespace mq::coordinator {
 GroupCoordinator::GroupCoordinator(Shard& shard, replica::Partitions& partitions, controller::MetadataFeed& feed,
                                    Options options)
     : options_(std::move(options)),
+      feed_(feed),
       led_(shard, partitions, feed,
            {options_.node, std::string(kOffsetsTopic), options_.commitWithin,
             [this](GroupEvent event) {
@@ -18,8 +19,28 @@ GroupCoordinator::GroupCoordinator(Shard& shard, replica::Partitions& partitions
   subscription_ = feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
     const int64_t before = std::exchange(imageOffset_, image->offset());
     led_.forEachActive<Groups>([&](Groups& groups) { groups.followTopics(before, *image, delta); });
-    if (!delta.deleted.empty() || !delta.keptTopics.empty()) sweepSoon();
+    bool isSweepDue = !delta.deleted.empty() || !delta.keptTopics.empty();
+    if (!delta.created.empty())
+      led_.forEachActive<Groups>([&](Groups& groups) { isSweepDue |= groups.awaitsVerdicts(); });
+    if (isSweepDue) sweepSoon();
+    passConfirmation();
   });
+}
+
+void GroupCoordinator::confirmMetadata(const MetadataConfirmation& confirmation) {
+  confirmation_ = confirmation;
+  passConfirmation();
+}
+
+void GroupCoordinator::passConfirmation() {
+  if (!confirmation_ || confirmation_->currentOffset > imageOffset_) return;
+  const MetadataConfirmation confirmation = *std::exchange(confirmation_, std::nullopt);
+  bool isSweepDue = false;
+  led_.forEachActive<Groups>([&](Groups& groups) {
+    groups.confirmMetadata(confirmation, *feed_.image());
+    isSweepDue |= groups.awaitsVerdicts();
+  });
+  if (isSweepDue) sweepSoon();
 }
 
 void GroupCoordinator::sweepSoon() {

@@ -42,6 +42,8 @@ class GroupCoordinator {
   std::vector<int32_t> led() const { return led_.list(); }
 
   void setOffsetsRetention(Duration retention);
+  // It counts once this shard has the metadata that it names.
+  void confirmMetadata(const MetadataConfirmation& confirmation);
 
   // Answers all who wait and takes nothing any more.
   void stop() { led_.stop(); }
@@ -60,9 +62,12 @@ class GroupCoordinator {
 
  private:
   void sweepSoon();
+  void passConfirmation();
   Error whyNotServed(int32_t partition) const;
 
   Options options_;
+  controller::MetadataFeed& feed_;
+  std::optional<MetadataConfirmation> confirmation_;  // that the groups have yet to get
   GroupListener listener_;
   Groups::Counters counters_;
   LedPartitions led_;

@@ -325,7 +325,7 @@ void Groups::fetch(const FetchGroup& asked, bool stable, const Now& now, Answer<
   // An offset of another topic that had the name before is none.
   auto isCurrent = [&](std::string_view name, const CommittedOffsets::Topic& topic) {
     auto known = now.image.topic(name);
-    return topic.id.isZero() || known == nullptr || known->id == topic.id;
+    return topic.id.isZero() || (known == nullptr ? !mustMove(now.image, name, topic.id) : known->id == topic.id);
   };
   auto tell = [&](wire::OffsetFetchResponse::OffsetFetchResponseTopics& into, int32_t partition,
                   const CommittedOffsets::Entry* entry) {
@@ -560,14 +560,15 @@ void Groups::loaded(const Now& now) {
     if (group.wake) wakes_.emplace(*group.wake, id);
   }
   // What was deleted while nobody was here is found by the first sweep.
-  for (const auto& [id, group] : groups_) {
+  for (auto& [id, group] : groups_) {
+    noteLoadedDeletions(id, group, now);
     for (const auto& [name, topic] : group.offsets.topics()) {
       if (!topic.id.isZero() && now.image.wasDeleted(topic.id)) nextSweep_ = now.instant;
       if (isPartitionLost(now.image, {topic.id, topic.entries.back().partition})) nextSweep_ = now.instant;
       if (mustMove(now.image, name, topic.id)) sweepSoon(now);
     }
   }
-  if (!kept_.empty()) sweepSoon(now);
+  if (!kept_.empty() || awaitsVerdicts()) sweepSoon(now);
 }
 
 void Groups::sweepSoon(const Now& now) {
@@ -579,8 +580,10 @@ void Groups::sweepSoon(const Now& now) {
 // --- time
 
 std::optional<Instant> Groups::deadline() const {
-  if (wakes_.empty()) return groups_.empty() && kept_.empty() ? std::nullopt : nextSweep_;
-  return nextSweep_ ? std::min(*nextSweep_, wakes_.begin()->first) : wakes_.begin()->first;
+  std::optional<Instant> next = groups_.empty() && kept_.empty() && !awaitsVerdicts() ? std::nullopt : nextSweep_;
+  if (!kept_.empty()) next = std::min(next.value_or(nextMemoryCheck_), nextMemoryCheck_);
+  if (wakes_.empty()) return next;
+  return std::min(next.value_or(wakes_.begin()->first), wakes_.begin()->first);
 }
 
 void Groups::expire(const Now& now, Effects& effects) {
@@ -607,6 +610,10 @@ void Groups::expire(const Now& now, Effects& effects) {
     if (!wasRebalancing && group.classic->state() == ClassicGroup::State::preparingRebalance) ++counters_.rebalances;
     return settle(id, effects);
   }
+  if (now.instant >= nextMemoryCheck_) {
+    nextMemoryCheck_ = now.instant + 1s;
+    if (!kept_.empty() && settings_.memory->isFilling()) sweepSoon(now);
+  }
   if (!nextSweep_ || *nextSweep_ > now.instant) return;
   if (!effects.canWrite) {
     nextSweep_ = now.instant + kWriteRetryInterval;
@@ -624,7 +631,8 @@ void Groups::expire(const Now& now, Effects& effects) {
   }
   sweepAfter_.reset();
   if (std::exchange(sweepsAgain_, false)) return;
-  hasOffsetsToMove_ = false;
+  namesakes_.forgetDecided();
+  hasOffsetsToMove_ = awaitsVerdicts();
   if (now.instant >= nextCheck_) nextCheck_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
   nextSweep_ = nextCheck_;
 }
@@ -650,10 +658,10 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
   const WallMs emptySince = group.consumer ? group.consumer->emptySince() : classic.stateSince();
   size_t kept = 0, deleted = 0;
   controller::Changes expired;
+  deleteDoubtfulPending(id, group, effects);
   for (const auto& [name, topic] : group.offsets.topics()) {
     std::vector<controller::Change::Value> forgotten;
-    const bool moves = mustMove(now.image, name, topic.id);
-    if (moves) keepOffsets(id, topic, effects);
+    const bool moves = keepOffsets(id, group, name, topic, now, effects);
     const bool isGone = moves || (!topic.id.isZero() && now.image.wasDeleted(topic.id));
     std::optional<bool> isUnused;
     for (const auto& entry : topic.entries) {

@@ -4,6 +4,7 @@
 // stored under a name that no topic can have, and return when their topic does.
 #include <algorithm>
 
+#include "base/escape.h"
 #include "coordinator/groups.h"
 #include "coordinator/records.h"
 
@@ -11,6 +12,7 @@ namespace mq::coordinator {
 namespace {
 
 constexpr std::string_view kKeptPrefix = "kept:";
+constexpr std::string_view kLackOfMemory = "client.state.max.bytes was filling up";
 
 LogRecord copiedOffset(const OffsetKey& key, const TopicId& topic, const CommittedOffsets::Entry& entry,
                        WallMs committed) {
@@ -47,22 +49,78 @@ bool Groups::applyKeptOffset(const OffsetKey& key, std::optional<Bytes> value) {
   return true;
 }
 
-// Deleting topics must still relieve a node whose memory for groups is full.
-void Groups::keepOffsets(const std::string& id, const CommittedOffsets::Topic& topic, Effects& effects) const {
-  if (const MemoryLevel level = settings_.memory->level(); level.used >= level.fullAt()) {
-    effects.notes.push_back({"client-state-full", fmt::format("{}: its offsets of a deleted topic are not kept", id)});
-    return;
-  }
-  const std::string name = fmt::format("{}{}", kKeptPrefix, topic.id);
+void Groups::noteLoadedDeletions(const std::string& id, Group& group, const Now& now) {
+  group.lastCommit = now.instant;
+  if (!settings_.isClustered) return;
+  const auto note = [&](const std::string& name, const TopicId& topic) {
+    if (mustMove(now.image, name, topic)) namesakes_.addLoaded(now.image, name, topic);
+  };
+  for (const auto& [name, topic] : group.offsets.topics()) note(name, topic.id);
+  for (const PendingOffsets::Place& place : pending_.placesOf(id))
+    for (const TopicId& topic : pending_.topicsAt(place)) note(place.topic, topic);
+}
+
+bool Groups::isDoubtful(const Group& group, const TopicId& topic) const {
+  return namesakes_.judge(topic, group.lastCommit) == Namesakes::Verdict::doubtful;
+}
+
+// Their marker may come after the doubt is forgotten.
+void Groups::deleteDoubtfulPending(const std::string& id, const Group& group, Effects& effects) const {
+  if (!namesakes_.hasDoubts()) return;
+  for (const PendingOffsets::Place& place : pending_.placesOf(id))
+    if (std::ranges::any_of(pending_.topicsAt(place), [&](const TopicId& topic) { return isDoubtful(group, topic); }))
+      effects.records.push_back(offsetTombstone({id, place.topic, place.partition}));
+}
+
+// Kept offsets go before health warns of the memory, and those of short-lived topics leave room for the others.
+bool Groups::hasRoomToKeep(const TopicId& topic, const metadata::Image& image) const {
+  const metadata::KeptTopicRef kept = image.keptTopic(topic);
+  if (!kept) return true;
+  const MemoryLevel level = settings_.memory->level();
+  return kept->isShortLived() ? level.used <= level.limit / 8 * 3 : !settings_.memory->isFilling();
+}
+
+void Groups::reportLostOffsets(const std::string& id, const std::string& name, const CommittedOffsets::Topic& topic,
+                               std::string_view why, const Now& now, Effects& effects) const {
+  std::vector<controller::Change::Value> offsets;
   for (const CommittedOffsets::Entry& entry : topic.entries)
-    effects.records.push_back(copiedOffset({id, name, entry.partition}, topic.id, entry, entry.committed));
+    offsets.push_back({fmt::format("{}:{}", name, entry.partition), fmt::to_string(entry.offset.value()), {}});
+  const std::string summary = controller::summaryOfValues(
+      fmt::format("offsets of group {} in a deleted topic were dropped, because {}", quoteShort(id), why), offsets);
+  effects.notes.push_back({std::string(kKeptOffsetsLost), summary});
+  if (!settings_.onExpiry) return;
+  controller::Change change{.subject = "group:" + id, .summary = summary, .topic = name};
+  if (const metadata::KeptTopicRef kept = now.image.keptTopic(topic.id))
+    change.values.push_back({topic.id.toString(), fmt::to_string(kept->deleted.value()), {}});
+  effects.deeds.emplace_back(std::bind_front(settings_.onExpiry, kKeptOffsetsLost, controller::Changes{change}));
+}
+
+bool Groups::keepOffsets(const std::string& id, const Group& group, const std::string& name,
+                         const CommittedOffsets::Topic& topic, const Now& now, Effects& effects) const {
+  const Namesakes::Verdict verdict = namesakes_.judge(topic.id, group.lastCommit);
+  if (verdict == Namesakes::Verdict::doubtful && !now.image.wasDeleted(topic.id)) {
+    reportLostOffsets(id, name, topic, "they may belong to a later topic of that name", now, effects);
+    return true;
+  }
+  if (verdict != Namesakes::Verdict::certain || !mustMove(now.image, name, topic.id)) return false;
+  if (!hasRoomToKeep(topic.id, now.image)) {
+    reportLostOffsets(id, name, topic, kLackOfMemory, now, effects);
+    return true;
+  }
+  const std::string keptName = fmt::format("{}{}", kKeptPrefix, topic.id);
+  for (const CommittedOffsets::Entry& entry : topic.entries)
+    effects.records.push_back(copiedOffset({id, keptName, entry.partition}, topic.id, entry, entry.committed));
+  return true;
 }
 
 // The group could not commit while its topic was gone, so the offsets count as new.
 void Groups::sweepKept(const std::string& id, const Now& now, Effects& effects) {
   const Group* group = find(id);
   for (const auto& [name, topic] : kept_.at(id).offsets.topics()) {
-    if (now.image.keptTopic(topic.id)) continue;
+    if (const metadata::KeptTopicRef kept = now.image.keptTopic(topic.id)) {
+      if (hasRoomToKeep(topic.id, now.image)) continue;
+      reportLostOffsets(id, kept->topic->name, topic, kLackOfMemory, now, effects);
+    }
     const metadata::TopicRef live = now.image.topic(topic.id);
     const auto isCommittedSince = [&](int32_t partition) {
       return group != nullptr && group->offsets.find(live->name, partition) != nullptr &&
@@ -87,8 +145,11 @@ bool Groups::awaitsRestoredOffsets(const std::string& id, const metadata::Image&
   const auto isDue = [&image](const auto& row) {
     return image.topic(row.second.id) != nullptr && mustMove(image, row.first, row.second.id);
   };
-  return (kept_.contains(id) && std::ranges::any_of(kept_.at(id).offsets.topics(), isDue)) ||
-         (groups_.contains(id) && std::ranges::any_of(groups_.at(id).offsets.topics(), isDue));
+  if (kept_.contains(id) && std::ranges::any_of(kept_.at(id).offsets.topics(), isDue)) return true;
+  if (!groups_.contains(id)) return false;
+  const Group& group = groups_.at(id);
+  return std::ranges::any_of(group.offsets.topics(),
+                             [&](const auto& row) { return isDue(row) || isDoubtful(group, row.second.id); });
 }
 
 bool Groups::wouldReplaceKept(const CommittedOffsets& stored, const std::string& name, const TopicId& topic,

@@ -19,8 +19,9 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
   constexpr bool kIsPending = requires { asked.producerId; };
   Response response;
   size_t bytes = 0, pending = 0, added = 0, replaced = 0;
-  const CommittedOffsets& stored = findOrMake(asked.groupId).offsets;
-  Error refused = Error::none;
+  Group& group = findOrMake(asked.groupId);
+  const CommittedOffsets& stored = group.offsets;
+  Error refused = namesakes_.hasDoubts() ? Error::coordinatorLoadInProgress : Error::none;
   for (auto& topic : asked.topics) {
     auto& told = response.topics.emplace_back();
     told.name = topic.name;
@@ -67,6 +68,7 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
       }
     }
   }
+  if (refused == Error::none) group.lastCommit = now.instant;
   counters_.commits += effects.records.size();
   return response;
 }

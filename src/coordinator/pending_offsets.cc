@@ -83,4 +83,10 @@ std::vector<PendingOffsets::Place> PendingOffsets::placesOf(const std::string& g
   return places;
 }
 
+std::set<TopicId> PendingOffsets::topicsAt(const Place& place) const {
+  std::set<TopicId> topics;
+  for (const ProducerId producer : byPlace_.at(place)) topics.insert(byProducer_.at(producer).at(place).topicId);
+  return topics;
+}
+
 }  // namespace mq::coordinator

@@ -42,6 +42,7 @@ class PendingOffsets {
   bool has(const std::string& group) const;
   bool has(const Place& place) const { return byPlace_.contains(place); }
   std::vector<Place> placesOf(const std::string& group) const;
+  std::set<TopicId> topicsAt(const Place& place) const;
   size_t size() const { return size_; }
   // Estimates of memory.
   static int64_t bytesOf(std::string_view metadata) { return 400 + std::ssize(metadata) * 3 / 2; }

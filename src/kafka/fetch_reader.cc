@@ -87,7 +87,7 @@ bool reweigh(FetchList& list, uint64_t bytesMax) {
 
 FetchReader::FetchReader(Request& request, FetchList& list, uint64_t bytesMax, replica::NewsList delivered)
     : request_(request), list_(list), bytesMax_(bytesMax), mayReweigh_(list.terms().countsProduced) {
-  list.followAcls(request.server.authorizer().version());
+  list.followAcls(request.server.accessVersion());
   list.takeNews(std::move(delivered));
   findDue();
 }

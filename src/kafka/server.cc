@@ -62,6 +62,7 @@ Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& fe
 Server::~Server() noexcept(false) {}
 
 void Server::imageChanged(const metadata::Delta& delta) {
+  for (const metadata::TopicRef& topic : delta.created) restoredTopics_ += topic->wasRestored() ? 1 : 0;
   for (const metadata::TopicRef& topic : delta.deleted) {
     fetched_.erase(fetched_.lower_bound({topic->id, 0}), fetched_.upper_bound({topic->id, INT32_MAX}));
     registry_.forgetTopic(topic->name);

@@ -126,6 +126,8 @@ class Server : public admin::Context {
   };
   std::optional<Endpoint> endpoint(const metadata::Broker& broker, const Session& session) const;
   std::optional<std::string> nameOfTopic(const TopicId& id) const;  // also if it was deleted lately
+  // Rises when the ACLs change, and when a topic returns, perhaps under a name that other ACLs govern.
+  uint64_t accessVersion() { return authorizer().version() + restoredTopics_; }
   bool isListed(const metadata::Broker& broker) const;
   std::vector<Endpoint> endpoints(const Session& session) const;      // of all listed brokers, by id
   NodeId brokerForAdmins(const std::vector<Endpoint>& listed) const;  // what clients take for the controller
@@ -149,6 +151,7 @@ class Server : public admin::Context {
   };
   std::map<TopicIdPartition, Fetched> fetched_;
   std::deque<std::pair<TopicId, std::string>> deletedTopics_;  // the latest first
+  uint64_t restoredTopics_ = 0;
   std::map<std::string, Instant> loggedMissingTopics_;
   std::optional<Instant> awakeAt_, resumedAt_;
   BufferPool pool_;

@@ -23,16 +23,18 @@ void Partition::abortTransactionsOfDeletion() {
                          "{}: aborting the transaction of producer {} from offset {}, which was open when the topic "
                          "was deleted",
                          name_, producer.id, producer.transactionStart);
+    // The next epoch refuses the rest of the transaction, which its producer could otherwise add and commit.
+    const auto epoch = static_cast<int16_t>(std::min(producer.epoch + 1, INT16_MAX));
     const auto marker = std::make_shared<PromisedAppend>();
-    marker->batch = marker->owned = record::endTxnMarker(record::ControlType::abort, producer.id, producer.epoch,
+    marker->batch = marker->owned = record::endTxnMarker(record::ControlType::abort, producer.id, epoch,
                                                          std::max(producer.coordinatorEpoch, 0), shard_.wallNow());
     marker->acks = Acks::leader;
     marker->options.origin = storage::Origin::coordinator;
     submit(marker);
-    auto repeat = [self = shared_from_this(), hasFailed, epoch = leaderEpoch_](Result<Produced>&& written) {
+    auto repeat = [self = shared_from_this(), hasFailed, leaderEpoch = leaderEpoch_](Result<Produced>&& written) {
       if (written || std::exchange(*hasFailed, true)) return kj::Promise<void>(kj::READY_NOW);
-      return self->shard_.after(kAbortAgainAfter).then([self, epoch] {
-        if (self->leaderEpoch_ == epoch) self->abortTransactionsOfDeletion();
+      return self->shard_.after(kAbortAgainAfter).then([self, leaderEpoch] {
+        if (self->leaderEpoch_ == leaderEpoch) self->abortTransactionsOfDeletion();
       });
     };
     shard_.spawn(marker->promise().then(std::move(repeat)));

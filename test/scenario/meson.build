@@ -12,7 +12,7 @@ groups_scenario = executable('groups_scenario', 'groups_scenario.cc', link_with:
   dependencies: [unoptimized_pch_dep, coordinator_dep, wire_dep, metadata_dep])
 foreach name : ['joining', 'rebalancing', 'time', 'static', 'offsets', 'expiry', 'administration', 'restart',
               'consumer', 'consumer_rules', 'consumer_static', 'consumer_offsets', 'consumer_pace', 'consumer_revocations', 'migration', 'migration_rules',
-              'kept_offsets', 'transactions', 'commit_epochs', 'static_restart', 'limits', 'refused_writes', 'assignor_change', 'migration_refusals']
+              'kept_offsets', 'namesakes', 'transactions', 'commit_epochs', 'static_restart', 'limits', 'refused_writes', 'assignor_change', 'migration_refusals']
   test('scenario groups ' + name, groups_scenario, args: files('groups' / name + '.txt'), suite: 'scenario')
 endforeach
 

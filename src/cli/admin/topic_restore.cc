@@ -96,6 +96,9 @@ void warnOfRestore(const OutputJson& result) {
           "{}: the restore aborts the open transaction of producer {}, which may have committed in other topics", name,
           producer.get<int64_t>()));
   }
+  for (const std::string& group : result.value("groups_without_offsets", std::vector<std::string>()))
+    lines.push_back(fmt::format(
+        "the offsets of group {} were not kept; see: mq cluster events --kind kept-offsets-lost", quoteShort(group)));
   for (const std::string& line : lines | std::views::take(kRestoreNotesMax)) printNote("warning: {}", line);
   if (lines.size() > kRestoreNotesMax) printNote("warning: and {} more; -J lists all", lines.size() - kRestoreNotesMax);
 }
@@ -139,7 +142,7 @@ int runRestoreTopic(const Arguments& arguments) {
     if (isDryRun) printRestoredPartitions(arguments, plan);
     warnOfRestore(plan);
     if (plan.at("complete") == false && !arguments.has("partial"))
-      fail(exitConflict, "records are missing, so nothing was changed; --partial restores the rest");
+      fail(exitConflict, "the restore would be incomplete, so nothing was changed; --partial restores the rest");
     if (isDryRun) {
       printNote("would restore {}; nothing was changed (--dry-run).{}", restoredText(plan), readersText(plan));
       return exitDone;
@@ -227,9 +230,8 @@ std::vector<Command> restoreCommands() {
            "A deleted topic returns with its id, its settings, its records at their offsets, and the offsets of its "
            "groups. Transactions that were open in it are aborted.\n\nIn a topic that exists, --since takes back the "
            "trims from that time on, and what a lowered retention or an added delete policy has deleted. Correct the "
-           "setting first. Clients keep running.\n\nIf records are missing, the command names them, changes nothing "
-           "and "
-           "exits with 6. It needs Alter on the cluster, and asks only on a terminal. See: mq help deleted",
+           "setting first. Clients keep running.\n\nIf records or offsets are missing, the command names them, changes "
+           "nothing and exits with 6. It needs Alter on the cluster, and asks only on a terminal. See: mq help deleted",
        .positionals = {topic},
        .flags = withBrokerFlags(
            withTableFlags({{.name = "since",
@@ -238,7 +240,7 @@ std::vector<Command> restoreCommands() {
                            id,
                            {.name = "as", .value = "NAME", .help = "give a deleted topic another name"},
                            {.name = "keep-all", .help = "turn the retention of a deleted topic off"},
-                           {.name = "partial", .help = "restore what is left, although records are missing"},
+                           {.name = "partial", .help = "restore what is left, although records or offsets are missing"},
                            {.name = "if-deleted", .help = "succeed if no records were deleted since that time"},
                            kYes,
                            kDryRun})),

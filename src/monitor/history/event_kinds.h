@@ -11,7 +11,8 @@ inline constexpr std::string_view kListedEventKinds =
     "leader-lost|unclean-election|isr-shrunk|isr-expanded|group-rebalanced|group-member-left|"
     "acl-changed|quota-changed|user-changed|feature-changed|quorum-changed|offsets-changed|group-deleted|"
     "member-removed|records-deleted|transaction-ended|replica-moved|disk-changed|tier-changed|link-changed|"
-    "silence-changed|offsets-expired|transaction-expired|topic-restored|records-restored|kept-erased|kept-evicted";
+    "silence-changed|offsets-expired|transaction-expired|topic-restored|records-restored|kept-erased|kept-evicted|"
+    "kept-offsets-lost";
 
 constexpr bool isEventOfRestores(std::string_view kind) {
   return kind.ends_with("-restored") || kind.starts_with("kept-");

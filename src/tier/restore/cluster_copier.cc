@@ -104,11 +104,17 @@ Co<Result<void>> ClusterCopier::copyMetadata() {
   const bool hasChanged = !metadata_ || encoded.crc != metadata_->crc;
   const bool mayWait = metadata_ && encoded.definitionsCrc == definitionsCrc_ && !isDue(*metadata_);
   if (hasChanged && !mayWait) {
-    const Attempt attempt = attemptAt(*image, shard_.random());
-    const Result<void> published =
-        co_await publish(clusterCopyPrefix(image->clusterId()), clusterCopyKey(image->clusterId(), attempt),
-                         std::move(encoded.bytes), !metadata_);
-    if (!published) co_return published;
+    // The objects of a kept topic do not say that it is deleted, so the copy before the newest must say so too.
+    std::vector<TopicId> kept;
+    for (const auto& [id, topic] : image->keptTopics())
+      if (!topic->tierHeads.empty()) kept.push_back(id);
+    for (int copies = std::ranges::includes(copiedKept_, kept) ? 1 : 2; copies > 0; --copies) {
+      const std::string key = clusterCopyKey(image->clusterId(), attemptAt(*image, shard_.random()));
+      const Result<void> published =
+          co_await publish(clusterCopyPrefix(image->clusterId()), key, encoded.bytes, !metadata_);
+      if (!published) co_return published;
+    }
+    copiedKept_ = std::move(kept);
     metadata_ = Written{encoded.crc, shard_.now()};
     definitionsCrc_ = encoded.definitionsCrc;
   }

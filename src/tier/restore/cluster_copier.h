@@ -74,6 +74,7 @@ class ClusterCopier {
   int64_t copiedImage_ = -1;   // the offset of the image that the store reflects
   int64_t checkedImage_ = -1;  // and of the latest one that was compared with it
   uint32_t definitionsCrc_ = 0;
+  std::vector<TopicId> copiedKept_;  // ascending
   config::Overrides copiedDefaults_;
   std::optional<Written> metadata_;
   std::map<int32_t, OffsetsState> offsetsStates_;

@@ -15,6 +15,13 @@ struct CheckedManifest {
   std::optional<Failure> defect;  // the first one
 };
 
+// The key of the object's first part that is missing or has the wrong size. Empty: none.
+std::string missingKeyOf(const ObjectEntry& object, const TopicListings::Sizes& sizes) {
+  const auto log = sizes.find(object.logKey());
+  if (object.bytes > 0 && (log == sizes.end() || log->second != object.bytes)) return object.logKey();
+  return sizes.contains(object.metaKey()) ? "" : object.metaKey();
+}
+
 // Finds the objects of the manifest that are missing or have the wrong size.
 Co<Result<CheckedManifest>> checkManifest(StoreClient& store, TopicListings& listings, ManifestRef manifest,
                                           Offset knownStart, bool skipMissing) {
@@ -28,12 +35,10 @@ Co<Result<CheckedManifest>> checkManifest(StoreClient& store, TopicListings& lis
     if (object.offsets.end <= start) continue;
     const auto sizes = co_await listings.of(object.folder.cluster, object.folder.topic);
     if (!sizes) co_return sizes.failure();
-    const auto log = (*sizes)->find(object.logKey());
-    const bool hasLog = object.bytes == 0 || (log != (*sizes)->end() && log->second == object.bytes);
-    if (hasLog && (*sizes)->contains(object.metaKey())) continue;
+    const std::string missing = missingKeyOf(object, **sizes);
+    if (missing.empty()) continue;
     plan.lostObjects.try_emplace(object.offsets.first);
-    const std::string what = fmt::format("object {} in {} is missing or has the wrong size",
-                                         hasLog ? object.metaKey() : object.logKey(), store.url());
+    const std::string what = fmt::format("object {} in {} is missing or has the wrong size", missing, store.url());
     plan.notes.push_back(
         fmt::format("offsets {} to {} are lost: {}", object.offsets.first, object.offsets.end - 1, what));
     if (!checked.defect) checked.defect = Failure(Error::resourceNotFound, what);
@@ -210,6 +215,29 @@ Co<Result<const TopicListings::Sizes*>> TopicListings::of(Uuid cluster, TopicId 
     byPrefix_.emplace(prefix, std::move(sizes));
   }
   co_return &byPrefix_.at(prefix);
+}
+
+Co<std::string> describeLostObjects(StoreClient& store, TopicListings& listings, metadata::TierHead head,
+                                    OffsetRange needed) {
+  const auto unknown = [&](const Failure& why) {
+    return fmt::format("offsets {} to {} may be missing from the tiered store ({})", needed.first, needed.end - 1,
+                       why.message);
+  };
+  const Result<ManifestRef> manifest = co_await loadManifestToRead(store, std::move(head), nullptr);
+  if (!manifest) co_return unknown(manifest.failure());
+  std::optional<OffsetRange> lost;
+  size_t count = 0;
+  for (const ObjectEntry& object : (*manifest)->objects) {
+    if (object.offsets.end <= needed.first || object.offsets.first >= needed.end) continue;
+    const auto sizes = co_await listings.of(object.folder.cluster, object.folder.topic);
+    if (!sizes) co_return unknown(sizes.failure());
+    if (missingKeyOf(object, **sizes).empty()) continue;
+    lost = OffsetRange{lost ? lost->first : object.offsets.first, object.offsets.end};
+    ++count;
+  }
+  if (!lost) co_return std::string();
+  co_return fmt::format("the tiered store lacks {} between the offsets {} and {}", counted(count, "object"),
+                        lost->first, lost->end - 1);
 }
 
 std::vector<std::string> manifestsByAge(const TopicListings::Sizes& listing, const Folder& folder) {

@@ -22,6 +22,10 @@ class TopicListings {
   std::map<std::string, Sizes> byPrefix_;
 };
 
+// Says which of these offsets the head lists but the store lacks, or why that is unknown. Empty: none.
+Co<std::string> describeLostObjects(StoreClient& store, TopicListings& listings, metadata::TierHead head,
+                                    OffsetRange needed);
+
 // The keys of a folder's manifests, newest first.
 std::vector<std::string> manifestsByAge(const TopicListings::Sizes& listing, const Folder& folder);
 

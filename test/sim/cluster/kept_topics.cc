@@ -87,6 +87,7 @@ class KeptTopicRun {
     Batches batches = {};
     bool isInTransaction = false;
     bool maySetAside = false;
+    bool mayLoseOffset = false;  // the coordinator may hear of the deletion only together with a namesake
   };
 
   const metadata::Image& image() const { return fleet_.metadata.latest(); }
@@ -255,7 +256,10 @@ class KeptTopicRun {
     request.topics.emplace().push_back({.name = image().topic(doomed_.id)->name, .partitionIndexes = {0}});
     const auto reply = co_await insist(*shard_, *client_, request, 5);
     const int64_t offset = reply.message.topics.at(0).partitions.at(0).committedOffset;
-    if (offset != doomed_.groupOffset) violated("kept-offsets: {} in place of {}", offset, doomed_.groupOffset);
+    if (offset == -1 && doomed_.mayLoseOffset)
+      ++marks["kept-offset-doubted"];
+    else if (offset != doomed_.groupOffset)
+      violated("kept-offsets: {} in place of {}", offset, doomed_.groupOffset);
   }
 
   bool hasEntry(const char* folder, const std::string& prefix) {
@@ -314,9 +318,7 @@ class KeptTopicRun {
       co_await create(doomed_.name, {});
       ClusterClient other(*shard_, {{anyHolder().node.host(), 9092}});  // ours knows later epochs under this name
       co_await KeyedWriter(*shard_, other, random_.fork(), doomed_.name).pad(3);
-      // A limit: a coordinator that has not heard of the deletion takes a commit by name for one of the old topic.
-      co_await expect("kept-progress: the coordinator's metadata stays behind",
-                      [&, offset = image().offset()] { return fleet_.metadata.appliedBy(NodeId(1)) >= offset; });
+      doomed_.mayLoseOffset = !wasCalm_ && !fleet_.isAlone();
       co_await commit(doomed_.name, 2000);
       ++marks["kept-namesake"];
       if (random_.chance(1, 2)) co_await deleteTopic(image().topic(doomed_.name)->id);

@@ -141,6 +141,26 @@ TEST_CASE("kept topics: the former retention decides the expiry, and returns wit
   }
 }
 
+TEST_CASE("kept topics: the longest retention of any broker counts, and not the controller's") {
+  KeptCluster cluster;
+  for (int32_t node = 1; node <= 4; ++node) {
+    metadata::Broker broker;
+    broker.id = NodeId(node);
+    broker.retention = metadata::FileRetention{{node == 3 ? kKeptDayMs / 2 : 1000, -1}};
+    cluster.commit({metadata::recordOf(broker)});
+  }
+  cluster.remove("t");
+  cluster.expireAfter(kKeptDayMs / 2 - 1);
+  SUBCASE("restored") {
+    CHECK(cluster.restore({{1, keptUpTo(9)}}) == "done");
+    CHECK(cluster.image->topicConfigs("t")->empty());
+  }
+  SUBCASE("expired") {
+    cluster.expireAfter(1);
+    CHECK(cluster.image->wasDeleted(cluster.id));
+  }
+}
+
 TEST_CASE("kept topics: short-lived ones do not displace an old one, and none outlasts its level") {
   KeptCluster cluster;
   cluster.expireAfter(kKeptDayMs);
@@ -156,7 +176,10 @@ TEST_CASE("kept topics: short-lived ones do not displace an old one, and none ou
   CHECK(!cluster.planner.updateFeatures(cluster.now(), lower).response);
   cluster.set({metadata::ResourceType::broker, ""}, "log.restore.window.ms", "0");
   cluster.expireAfter(0);
-  CHECK(cluster.planner.updateFeatures(cluster.now(), lower).response.has_value());
+  const auto lowered = cluster.planner.updateFeatures(cluster.now(), lower);
+  CHECK(lowered.response.has_value());
+  cluster.commit(lowered.records);
+  CHECK(cluster.image->configs({metadata::ResourceType::broker, ""})->empty());
 }
 
 }  // namespace

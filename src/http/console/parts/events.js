@@ -37,6 +37,7 @@ export const EVENT_KINDS = {
   "records-restored": "good",
   "kept-erased": "warn",
   "kept-evicted": "warn",
+  "kept-offsets-lost": "warn",
   "transaction-ended": "plain",
   "replica-moved": "plain",
   "disk-changed": "plain",

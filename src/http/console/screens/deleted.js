@@ -39,6 +39,7 @@ function Restore({ kept: { topic, id, kind, since_ms } }) {
   /** @param {Plan} plan */
   const showPlan = (plan) =>
     html`<p><b>This restores ${restoredBy(plan)}.</b> ${readersOf(plan)}</p>
+      ${plan.groups_without_offsets?.length ? html`<p>The offsets of these groups were not kept: ${plan.groups_without_offsets.join(", ")}.</p>` : null}
       <${PreviewTable} columns=${PLAN_COLUMNS} rows=${plan.partitions} />`;
   /** @param {Plan} plan */
   const pin = ({ complete }) => (complete || partial ? fields : null);
@@ -48,7 +49,7 @@ function Restore({ kept: { topic, id, kind, since_ms } }) {
     ${isTopic
       ? html`<${Input} wide label="Name" placeholder=${topic} ...${bind("name")} /><${Checkbox} label="Turn its retention off" ...${bind("keepsAll")} />`
       : html`<${TimeInput} label="Deleted since" ...${bind("since")} />`}
-    <${Checkbox} label="Restore what is left if records are missing" ...${bind("partial")} />
+    <${Checkbox} label="Restore what is left if records or offsets are missing" ...${bind("partial")} />
   <//>`;
 }
 

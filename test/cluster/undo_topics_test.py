@@ -1,0 +1,123 @@
+"""Deleted topics: their groups' offsets, their producers and readers after a restore, and what keeping them costs."""
+import time
+
+from support.api_users import cluster_with_users, connect
+from support.disks import Disks
+from support.node import Node
+from support.quorum import Quorum
+from support.records import batch
+from support.tiered import WITHIN, DirectoryStore, Reader, rows, send, settings, wait_tiered
+from support.transactional import Producer, committed_offset, settled, visible
+from support.wire import eventually
+
+FAST = settings(offsets_topic_num_partitions=1, transaction_state_log_num_partitions=1, shards=2, log_retention_check_interval_ms=100,
+                log_segment_delete_delay_ms=0)
+CONFLICT = 6
+
+
+def create(client, topic, partitions=1):
+    [row] = client.call("CreateTopics", 2, topics=[dict(name=topic, numPartitions=partitions, replicationFactor=1)], timeoutMs=30_000).topics
+    assert row.errorCode == 0
+
+
+def commit(client, group, topic, offset, partitions=1, metadata=""):
+    wanted = [dict(partitionIndex=index, committedOffset=offset, committedMetadata=metadata) for index in range(partitions)]
+    response = client.call("OffsetCommit", 7, groupId=group, generationIdOrMemberEpoch=-1, memberId="", topics=[dict(name=topic, partitions=wanted)])
+    return not any(row.errorCode for row in response.topics[0].partitions)
+
+
+def refusal(node, *words):
+    result = node.mq("topic", "restore", *words, check=False)
+    assert result.returncode == CONFLICT, result
+    return result.stderr
+
+
+def events(node, kind, *flags):
+    return rows(node, "cluster", "events", "--kind", kind, *flags, check=False)
+
+
+def test_offsets_are_kept_once_the_coordinator_has_heard_of_the_deletion():
+    with Quorum(1, *FAST, *settings(offsets_topic_replication_factor=1), brokers=1) as cluster:
+        node = cluster[2]
+        node.mq("produce", "t", "--create", input="a\nb\n")
+        node.mq("group", "seek", "g", "t=1")
+        node.mq("topic", "delete", "t", "--yes")
+        assert eventually(lambda: "offsets-expired" in node.log(), WITHIN)
+        node.mq("topic", "create", "t")
+        node.mq("group", "seek", "g", "t=0")
+        node.mq("topic", "restore", "t", "--as", "back")
+        assert eventually(lambda: committed_offset(node, "g", "back") == 1, WITHIN)
+
+
+def test_kept_offsets_give_way_to_live_ones_and_the_restore_says_so():
+    with Node(*FAST, *settings(client_state_max_bytes=1 << 20, durability="page-cache")) as node, Reader(node) as client:
+        create(client, "first")
+        node.mq("group", "seek", "g", "first=0")
+        for run in range(12):
+            create(client, f"ci-{run}", 20)
+            for group in range(10):
+                assert eventually(lambda: commit(client, f"g{group}", f"ci-{run}", 0, 20, "m" * 200), WITHIN)
+            assert client.delete_topic(f"ci-{run}") == 0
+        assert eventually(lambda: events(node, "kept-offsets-lost"), WITHIN)
+        topic = next(f"ci-{run}" for run in range(12) if events(node, "kept-offsets-lost", "-t", f"ci-{run}"))
+        assert "were not kept" in refusal(node, topic)
+        assert "kept-offsets-lost" in node.mq("topic", "restore", topic, "--partial").stderr
+
+
+def test_a_transaction_that_a_restore_has_aborted_gets_no_second_half():
+    with Node(*FAST) as node:
+        node.mq("topic", "create", "t")
+        producer = Producer(node, "x").init()
+        assert producer.add("t", [0]) == 0 and producer.write("t", 0, [b"debit"]) == 0
+        node.mq("topic", "delete", "t", "--yes")
+        node.mq("topic", "restore", "t")
+        assert eventually(lambda: settled(node, [("t", 0)]), WITHIN)
+        assert producer.write("t", 0, [b"credit"]) != 0 and producer.end(False) == 0
+        producer.init()
+        assert producer.add("t", [0]) == 0 and producer.write("t", 0, [b"again"]) == 0 and producer.end(True) == 0
+        assert eventually(lambda: settled(node, [("t", 0)]), WITHIN) and visible(node, "t", 0) == [b"again"]
+
+
+def test_a_fetch_session_does_not_follow_its_topic_to_another_name():
+    with cluster_with_users(1, "app") as cluster:
+        node = cluster[1]
+        node.mq("acl", "add", "--allow-principal", "app", "--operation", "All", "--topic", "t")
+        node.mq("topic", "create", "t")
+        with connect(node, "app", "reader") as reader:
+            wanted = dict(topic="t", partitions=[dict(partition=0, currentLeaderEpoch=-1, fetchOffset=0, partitionMaxBytes=1 << 20)])
+            session = reader.call("Fetch", 11, replicaId=-1, maxBytes=1 << 20, sessionId=0, sessionEpoch=0, topics=[wanted]).sessionId
+            node.mq("topic", "delete", "t", "--yes")
+            node.mq("topic", "create", "t")
+            node.mq("topic", "restore", "t", "--as", "private")
+            node.mq("produce", "private", input="secret\n")
+            for epoch in 1, 2:
+                response = reader.call("Fetch", 11, replicaId=-1, maxBytes=1 << 20, sessionId=session, sessionEpoch=epoch, topics=[])
+                assert response.errorCode == 0 and not any(row.records for topic in response.responses for row in topic.partitions)
+
+
+def test_a_restore_names_lost_objects_and_records_that_stay_hidden():
+    with DirectoryStore() as store, Node(*store.arguments, *FAST) as node:
+        node.mq("topic", "create", "t", "-c", "remote.storage.enable=true", "-c", "local.retention.bytes=1", "-c", "internal.segment.bytes=2048",
+                "-c", "compression.type=producer")
+        for _ in range(6):
+            send(node, "t", batch([b"x" * 1500], int(time.time() * 1000)))
+        wait_tiered(node, "t")
+        node.mq("topic", "trim", "t", "--before", "1", "--yes")
+        node.mq("topic", "delete", "t", "--yes")
+        node.mq("topic", "restore", "t", "--dry-run")
+        for file in store.files("*.log"):
+            file.unlink()
+        assert "the tiered store lacks" in refusal(node, "t")
+        assert "mq topic restore --since" in node.mq("topic", "restore", "t", "--partial").stderr
+
+
+def test_kept_topics_leave_inodes_for_live_ones():
+    with Node(*FAST, start=False) as node, Disks(node, 1, size="256m,nr_inodes=400", faults=False) as disks:
+        node.data = disks[0].path
+        disks.configure()
+        with Reader(node.start()) as client:
+            for run in range(40):
+                create(client, f"ci-{run}", 4)
+                node.mq("produce", f"ci-{run}", "-K", "=", input="".join(f"{n}=v\n" for n in range(20)))
+                assert client.delete_topic(f"ci-{run}") == 0
+        assert eventually(lambda: events(node, "kept-evicted"), WITHIN)
