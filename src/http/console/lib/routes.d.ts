@@ -204,7 +204,7 @@ declare namespace Api {
     changes: List<EventChange>;
     details: { [key: string]: any };
     entry: number | null;
-    kind: "controller-elected" | "voters-changed" | "broker-started" | "broker-ready" | "broker-stopping" | "broker-fenced" | "broker-removed" | "topic-created" | "topic-deleted" | "partitions-added" | "config-changed" | "reassignment-began" | "reassignment-ended" | "leader-moved" | "leader-lost" | "unclean-election" | "isr-shrunk" | "isr-expanded" | "group-rebalanced" | "group-member-left" | "acl-changed" | "quota-changed" | "user-changed" | "feature-changed" | "quorum-changed" | "offsets-changed" | "group-deleted" | "member-removed" | "records-deleted" | "transaction-ended" | "replica-moved" | "disk-changed" | "tier-changed" | "link-changed" | "silence-changed" | "offsets-expired" | "transaction-expired" | "topic-restored" | "records-restored" | "kept-erased" | "kept-evicted";
+    kind: "controller-elected" | "voters-changed" | "broker-started" | "broker-ready" | "broker-stopping" | "broker-fenced" | "broker-removed" | "topic-created" | "topic-deleted" | "partitions-added" | "config-changed" | "reassignment-began" | "reassignment-ended" | "leader-moved" | "leader-lost" | "unclean-election" | "isr-shrunk" | "isr-expanded" | "group-rebalanced" | "group-member-left" | "acl-changed" | "quota-changed" | "user-changed" | "feature-changed" | "quorum-changed" | "offsets-changed" | "group-deleted" | "member-removed" | "records-deleted" | "transaction-ended" | "replica-moved" | "disk-changed" | "tier-changed" | "link-changed" | "silence-changed" | "offsets-expired" | "transaction-expired" | "topic-restored" | "records-restored" | "kept-erased" | "kept-evicted" | "kept-offsets-lost";
     principal: string | null;
     subject: string | null;
     summary: string;
@@ -928,7 +928,7 @@ declare namespace Api {
     }
     "POST /deleted/{topic}/restore": {
       arguments: { topic: string; dry_run?: boolean; as?: string; id?: string; if_deleted?: boolean; keep_all?: boolean; partial?: boolean; seen?: string; since_ms?: number; };
-      result: { complete: boolean; dry_run: boolean; id: string; kind: "topic" | "records"; partitions: List<RestoredPartition>; readers?: List<string> | null; seen?: string; topic: string; warnings?: List<string>; };
+      result: { complete: boolean; dry_run: boolean; groups_without_offsets?: List<string>; id: string; kind: "topic" | "records"; partitions: List<RestoredPartition>; readers?: List<string> | null; seen?: string; topic: string; warnings?: List<string>; };
     }
     "GET /disks": {
       arguments: { broker?: number; };
@@ -939,7 +939,7 @@ declare namespace Api {
       result: { findings: List<DoctorFinding>; unavailable_brokers: List<number>; };
     }
     "GET /events": {
-      arguments: { kind?: List<"controller-elected" | "voters-changed" | "broker-started" | "broker-ready" | "broker-stopping" | "broker-fenced" | "broker-removed" | "topic-created" | "topic-deleted" | "partitions-added" | "config-changed" | "reassignment-began" | "reassignment-ended" | "leader-moved" | "leader-lost" | "unclean-election" | "isr-shrunk" | "isr-expanded" | "group-rebalanced" | "group-member-left" | "acl-changed" | "quota-changed" | "user-changed" | "feature-changed" | "quorum-changed" | "offsets-changed" | "group-deleted" | "member-removed" | "records-deleted" | "transaction-ended" | "replica-moved" | "disk-changed" | "tier-changed" | "link-changed" | "silence-changed" | "offsets-expired" | "transaction-expired" | "topic-restored" | "records-restored" | "kept-erased" | "kept-evicted">; subject?: string; topic?: string; partition?: number; since_ms?: number; until_ms?: number; limit?: number; after?: string; };
+      arguments: { kind?: List<"controller-elected" | "voters-changed" | "broker-started" | "broker-ready" | "broker-stopping" | "broker-fenced" | "broker-removed" | "topic-created" | "topic-deleted" | "partitions-added" | "config-changed" | "reassignment-began" | "reassignment-ended" | "leader-moved" | "leader-lost" | "unclean-election" | "isr-shrunk" | "isr-expanded" | "group-rebalanced" | "group-member-left" | "acl-changed" | "quota-changed" | "user-changed" | "feature-changed" | "quorum-changed" | "offsets-changed" | "group-deleted" | "member-removed" | "records-deleted" | "transaction-ended" | "replica-moved" | "disk-changed" | "tier-changed" | "link-changed" | "silence-changed" | "offsets-expired" | "transaction-expired" | "topic-restored" | "records-restored" | "kept-erased" | "kept-evicted" | "kept-offsets-lost">; subject?: string; topic?: string; partition?: number; since_ms?: number; until_ms?: number; limit?: number; after?: string; };
       result: { items: List<Event>; next: string | null; unavailable_brokers: List<number>; };
     }
     "GET /explain": {
