@@ -361,8 +361,10 @@ def test_a_backup_after_a_start_on_an_empty_disk_is_compared():
         assert count_records(cluster.start()) == 11
 
 
-def test_an_emptied_log_does_not_delete_what_was_written_after_an_unclean_election():
-    with Quorum(1, brokers=2) as cluster:
+@pytest.mark.parametrize("window_ms, records", [(0, 21), (86_400_000, 20)])
+def test_an_emptied_log_does_not_delete_what_was_written_after_an_unclean_election(window_ms, records):
+    """The new leader has the first record, which stays deleted only if the metadata has the trim."""
+    with Quorum(1, f"--set=log.restore.window.ms={window_ms}", brokers=2) as cluster:
         emptied, elected = cluster[2], cluster[3]
         create(cluster, [2, 3], unclean_leader_election_enable="true")
         elected.stop()
@@ -373,7 +375,7 @@ def test_an_emptied_log_does_not_delete_what_was_written_after_an_unclean_electi
         assert eventually(lambda: send(elected, "t", batches=1), 60) and send(elected, "t", batches=19)
         cluster.start().wait_in_sync("t", 60, 2)
         elected.stop()
-        assert count_records(cluster) == 21
+        assert count_records(cluster) == records
 
 
 def test_a_broker_that_is_elected_during_its_stop_prepares_that_partition_too():
