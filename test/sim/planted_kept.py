@@ -17,7 +17,8 @@ FAULTS = {
     "an erasure leaves the objects": (PLAN, "std::ranges::move(tierRecordsForErasure(kept), std::back_inserter(records));", ""),
     "a lost end goes unnoticed": (FOLDERS, ".formerEnd = std::max(folder.highWatermark, folder.acknowledged)", ".formerEnd = folder.mark"),
     "open transactions stay open": ("src/replica/partition_restored.cc", "restoredEpoch_ == LeaderEpoch(0)", "restoredEpoch_ >= LeaderEpoch(0)"),
-    "a group's offsets are not kept": (GROUPS, "level.used >= level.fullAt()", "level.used < level.fullAt()"),
+    "a group's offsets are not kept": (GROUPS, "if (!hasRoomToKeep(topic.id, now.image)) {", "if (hasRoomToKeep(topic.id, now.image)) {"),
+    "a namesake's commit is restored": ("src/coordinator/namesakes.cc", "deletion.isReused ? Verdict::doubtful", "deletion.isReused ? Verdict::certain"),
     "a broker that was down misses the new name": ("src/storage/disks/kept.cc", "!name.empty() && name != log.name.topic", "name == \"\\n\""),
     "erased folders stay": ("src/broker/kept_logs.cc", ": image.keptTopic(id.topic) != nullptr;", ": true;"),
 }
