@@ -79,8 +79,9 @@ void HiddenRecords::setRecord(metadata::HiddenRef record, int64_t metadataOffset
   const Offset before = end(), committed = committedEnd();
   record_ = std::move(record);
   replica_.log_->setHiddenEnd(record_ ? record_->start : Offset(0));
-  if (committedEnd() != committed) version_ = metadataOffset;
+  const Offset unreported = replica_.log_->unreportedEnd();
   forgetReportedRemoval();
+  if (committedEnd() != committed || replica_.log_->unreportedEnd() != unreported) version_ = metadataOffset;
   if (expiry_ && end() >= expiry_->run.end) storage::noteDeletion(*replica_.log_, std::exchange(expiry_, {})->run);
   if (end() < before && replica_.storedStart() < before) storage::noteDeletion(*replica_.log_, std::nullopt);
   replica_.watcher_.startMoved(replica_);

@@ -22,7 +22,7 @@ REPAIRED = [
     "log-start-offset-checkpoint", "cleaner-offset-checkpoint", "high-watermark-checkpoint", "compacted-everywhere-checkpoint",
     "P/partition.metadata", "recovery-point-offset-checkpoint", "clean-shutdown", ".lock", "reserve", "metadata-position",
     "broker-incarnation", "events.jsonl", "metadata/committed", "last-run", ".probe", "disk-returns",
-    "partitions", "mq-directory", "mq-directory.copy", "disks",
+    "partitions", "mq-directory", "mq-directory.copy", "disks", "unreported-trim-checkpoint",
 ]
 REMOVABLE = ["partitions.journal"]  # by mq-recovery(7), if the start refuses it
 MAY_REFUSE = ["metadata/state"]

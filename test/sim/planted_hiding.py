@@ -11,7 +11,7 @@ HIDDEN, PLANNER = "src/replica/hidden_records.cc", "src/controller/planner_hidde
 
 FAULTS = {
     "a stale follower serves hidden records": (HIDDEN, "std::max(committedEnd(), leadersEnd_)", "committedEnd()"),
-    "offsets stay hidden after an unclean election": (HIDDEN, "later == epochs.end() ? replica_.log_->end()", "later == epochs.end() || record_ ? Offset(INT64_MAX)"),
+    "offsets stay hidden after an unclean election": (HIDDEN, "endOfEpoch(*replica_.log_, record_->epoch)", "Offset(INT64_MAX)"),
     "the present retention removes": (HIDDEN, "former != nullptr ? std::optional", "former != nullptr && isRemoving_ ? std::optional"),
     "a leader removes what is kept": (HIDDEN, "record_->start : record_->removeBelow;", "record_->start : record_->start;"),
     "removed segments wait for their delay": (HIDDEN, "record_ ? record_->start : Offset(0));", "Offset(0));"),
