@@ -65,6 +65,24 @@ GroupOffsets refuseQueriedTopics(Context& context, const Principal& principal, s
   return refused;
 }
 
+// The names in the query that may be those of restored topics, if this node's metadata is behind.
+std::vector<std::string> unknownTopicsIn(const OffsetsQuery& query, const metadata::Image& image) {
+  std::vector<std::string> names;
+  if (!query.topics || image.keptTopics().empty()) return names;
+  for (const QueriedTopic& topic : *query.topics)
+    if (!image.topic(topic.name)) names.push_back(topic.name);
+  return names;
+}
+
+// A consumer that is told of no offset in a restored topic would reset its position.
+Co<bool> areStillUnknown(Context& context, std::vector<std::string> names) {
+  constexpr int32_t kConfirmedWithinMs = 2000;
+  controller::ControllerClient client = context.controller().within(kConfirmedWithinMs);
+  if (!co_await client.ask(controller::DescribeQuorumRequest())) co_return false;
+  co_return std::ranges::none_of(names,
+                                 [&](const std::string& name) { return context.image().topic(name) != nullptr; });
+}
+
 template <class Request>
 std::string topicNamesOf(const Request& request) {
   std::string text = "topics:";
@@ -182,11 +200,16 @@ Co<GroupOffsets> fetchOffsets(Context& context, const Principal& principal, Offs
   GroupOffsets refused;
   if (query.topics) refused = refuseQueriedTopics(context, principal, *query.topics, by);
 
+  std::vector<std::string> unknown = unknownTopicsIn(query, context.image());
+  const auto hasKept = unknown.empty() ? nullptr : std::make_shared<bool>(false);
   auto fetched = co_await atCoordinator<GroupOffsets>(
       context, response.groupId,
-      [query = std::move(query), requireStable](auto& groups, const auto& now, auto answer, auto& effects) {
+      [query = std::move(query), requireStable, hasKept](auto& groups, const auto& now, auto answer, auto& effects) {
+        if (hasKept) *hasKept = groups.hasKeptOffsets(query.groupId, now.image);
         groups.fetch(query, requireStable, now, std::move(answer), effects);
       });
+  if (fetched && hasKept && *hasKept && !co_await areStillUnknown(context, std::move(unknown)))
+    fetched = Error::coordinatorLoadInProgress;
   response.errorCode = fetched ? fetched->errorCode : fetched.errorCode();
   if (!fetched) co_return response;
   response.topics = std::move(fetched->topics);

@@ -136,6 +136,7 @@ class Groups final : public StateMachine {
   const CommittedOffsets* committedOffsets(const std::string& id) const {
     return groups_.contains(id) ? &groups_.at(id).offsets : nullptr;
   }
+  bool hasKeptOffsets(const std::string& id, const metadata::Image& image) const;  // in a deleted topic
   bool hasHadMembers(const std::string& id) const;
   const std::deque<Rebalance>* history(const std::string& group);  // null: no such group
   bool hasMembers(const std::string& id) const { return groups_.contains(id) && !groups_.at(id).isEmpty(); }

@@ -140,6 +140,12 @@ void Groups::deleteKept(const std::string& id, Effects& effects) const {
     for (const auto& entry : topic.entries) effects.records.push_back(offsetTombstone({id, name, entry.partition}));
 }
 
+bool Groups::hasKeptOffsets(const std::string& id, const metadata::Image& image) const {
+  if (kept_.contains(id)) return true;
+  const auto isKept = [&image](const auto& row) { return image.keptTopic(row.second.id) != nullptr; };
+  return hasOffsetsToMove_ && groups_.contains(id) && std::ranges::any_of(groups_.at(id).offsets.topics(), isKept);
+}
+
 bool Groups::awaitsRestoredOffsets(const std::string& id, const metadata::Image& image) const {
   if (!hasOffsetsToMove_) return false;
   const auto isDue = [&image](const auto& row) {

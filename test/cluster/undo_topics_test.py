@@ -12,7 +12,7 @@ from support.wire import eventually
 
 FAST = settings(offsets_topic_num_partitions=1, transaction_state_log_num_partitions=1, shards=2, log_retention_check_interval_ms=100,
                 log_segment_delete_delay_ms=0)
-CONFLICT = 6
+CONFLICT, LOAD_IN_PROGRESS = 6, 14
 
 
 def create(client, topic, partitions=1):
@@ -47,6 +47,20 @@ def test_offsets_are_kept_once_the_coordinator_has_heard_of_the_deletion():
         node.mq("group", "seek", "g", "t=0")
         node.mq("topic", "restore", "t", "--as", "back")
         assert eventually(lambda: committed_offset(node, "g", "back") == 1, WITHIN)
+
+
+def test_a_coordinator_without_its_controller_does_not_rule_out_a_restore():
+    with Quorum(1, *FAST, *settings(offsets_topic_replication_factor=1), brokers=1) as cluster:
+        node = cluster[2]
+        node.mq("topic", "create", "t")
+        node.mq("group", "seek", "g", "t=0")
+        node.mq("topic", "delete", "t", "--yes")
+        with Reader(node) as client:
+            def error(group):
+                return client.call("OffsetFetch", 5, groupId=group, topics=[dict(name="t", partitionIndexes=[0])]).errorCode
+            assert eventually(lambda: error("g") == 0, WITHIN)
+            cluster[1].kill()
+            assert (error("other"), error("g")) == (0, LOAD_IN_PROGRESS)
 
 
 def test_kept_offsets_give_way_to_live_ones_and_the_restore_says_so():
