@@ -72,6 +72,8 @@ struct DirectoryUsage {
   uint32_t inodePercent = 0;   // as in DiskSpace
 };
 
+inline constexpr uint32_t kKeptInodePercentMax = 90;  // from here on, nothing is kept for a restore
+
 struct JournalFigures {
   uint64_t fileBytes = 0;  // now
   uint64_t liveBytes = 0;  // now: not yet covered by a checkpoint

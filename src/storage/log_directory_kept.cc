@@ -12,7 +12,6 @@ namespace {
 
 constexpr Duration kSparedFor = 60s;  // longer than a request to the controller and the opening of the log
 constexpr std::string_view kEmptyListFile = "kept/empty";
-constexpr uint32_t kInodePercentMax = 90;
 constexpr size_t kEmptyListBytesMax = 256_MiB;
 constexpr Duration kEmptyListWrittenEvery = 50ms;
 
@@ -65,7 +64,7 @@ void LogDirectory::State::findKept() {
 }
 
 bool LogDirectory::State::isNearlyFull() const {
-  return space.available < 2 * floorBytes(space) || space.inodePercent >= kInodePercentMax;
+  return space.available < 2 * floorBytes(space) || space.inodePercent >= kKeptInodePercentMax;
 }
 
 Co<std::shared_ptr<void>> LogDirectory::State::holdKept(TopicIdPartition id) {
@@ -171,11 +170,9 @@ Co<void> LogDirectory::State::writeEmptyList() {
   emptyList.isWriting = false;
 }
 
-kj::Promise<void> LogDirectory::State::syncKept() {
-  return runRetrying(Pool::sync, [&files = shard.files(), parent = path(kKeptDirectory), root = options.path] {
-    files.syncDirectory(parent);
-    files.syncDirectory(root);
-  });
+Co<void> LogDirectory::State::syncKept() {
+  co_await syncDirectory(path(kKeptDirectory));
+  co_await syncDirectory(options.path);
 }
 
 // The offsets are stored before the rename. A start that finds the folder still in kept/ drops them again.

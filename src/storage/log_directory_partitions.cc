@@ -305,8 +305,28 @@ Co<void> LogDirectory::State::renameDurably(std::string from, std::string to) {
         files.rename(from, root + "/" + to);
         return true;
       });
-  if (!renamed) co_return;
-  co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path] { files.syncDirectory(root); });
+  if (renamed) co_await syncDirectory(options.path);
+}
+
+kj::Promise<void> LogDirectory::State::syncDirectory(const std::string& directory) {
+  auto synced = kj::newPromiseAndFulfiller<void>();
+  const auto [entry, isFirst] = directorySyncs.try_emplace(directory);
+  entry->second.push_back(kj::mv(synced.fulfiller));
+  if (isFirst) tasks.add(runDirectorySyncs(directory));
+  return kj::mv(synced.promise);
+}
+
+Co<void> LogDirectory::State::runDirectorySyncs(std::string directory) {
+  KJ_DEFER(directorySyncs.erase(directory));
+  while (!directorySyncs.at(directory).empty()) {
+    auto awaiting = std::exchange(directorySyncs.at(directory), {});
+    try {
+      co_await runRetrying(Pool::sync, [&files = shard.files(), directory] { files.syncDirectory(directory); });
+      for (auto& waiter : awaiting) waiter->fulfill();
+    } catch (const kj::Exception& reason) {
+      for (auto& waiter : awaiting) waiter->reject(kj::cp(reason));
+    }
+  }
 }
 
 Co<void> LogDirectory::State::unlinkDirectory(std::string name) {

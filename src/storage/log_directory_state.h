@@ -112,7 +112,7 @@ struct LogDirectory::State {
   Co<void> discardKept(TopicIdPartition id, Removal how);
   Co<void> removeKept(TopicIdPartition id);  // the caller holds it
   Co<bool> evictAllKept();
-  kj::Promise<void> syncKept();
+  Co<void> syncKept();
   kj::Promise<void> storeEmptyList();  // whole and durably
   void writeEmptyListSoon();
   Co<void> writeEmptyList();
@@ -147,6 +147,9 @@ struct LogDirectory::State {
   Co<void> unlinkDirectory(std::string name);
   Co<void> quarantine(std::string name, Removal why);
   Co<void> renameDurably(std::string from, std::string to);
+  // Callers share one sync, so that many deletions do not queue theirs ahead of the syncs of producers.
+  kj::Promise<void> syncDirectory(const std::string& directory);
+  Co<void> runDirectorySyncs(std::string directory);
   kj::Promise<std::optional<TopicId>> topicOf(const std::string& directory);
   Co<void> makeReserve(uint64_t bytes);
   bool shortenReserve(const kj::Exception& reason, std::string_view toWrite, int attempt);
@@ -185,6 +188,8 @@ struct LogDirectory::State {
   std::set<std::pair<TopicPartition, TopicId>> queuedOpens;  // they wait for a name in `open`
   std::vector<std::string> setAside;                         // as describeSetAside() last answered
   std::optional<Instant> closingSince;
+  // Who waits for the next sync, by the directories that are being synced.
+  std::map<std::string, std::vector<kj::Own<kj::PromiseFulfiller<void>>>> directorySyncs;
 
   struct Kept {
     KeptFolder folder;

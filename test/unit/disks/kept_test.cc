@@ -94,6 +94,34 @@ TEST_CASE("kept: a power cut at any step of the deletion or the restore loses no
   }
 }
 
+TEST_CASE("kept: logs that are kept or evicted together share the syncs of their directories") {
+  constexpr int kLogs = 40;
+  KeptSite site(false);
+  for (int partition = 1; partition < kLogs; ++partition) {
+    site.open(partition);
+    REQUIRE(site.append(partition));
+  }
+  int syncs = 0;
+  site.setFault([&](sim::DiskOperation operation, const std::string& path) {
+    syncs += operation == sim::DiskOperation::syncDirectory && (path == "/data" || path == "/data/kept");
+    return 0;
+  });
+  const auto syncsOfAll = [&](const std::function<kj::Promise<void>(int)>& begin) {
+    auto all = kj::heapArrayBuilder<kj::Promise<void>>(kLogs);
+    for (int partition = 0; partition < kLogs; ++partition) all.add(begin(partition));
+    site.wait(kj::joinPromises(all.finish()));
+    return std::exchange(syncs, 0);
+  };
+  CHECK(syncsOfAll([&](int partition) {
+          const Log& log = site.log(partition);
+          return site.shardOf(partition).remove(log.name(), site.model.at(partition).topic, Removal::kept);
+        }) < kLogs);
+  const std::vector<KeptLogInfo> kept = site.disks->keptLogs();
+  REQUIRE(kept.size() == kLogs);
+  CHECK(syncsOfAll([&](int index) { return site.disks->discardKept(kept[index].disk, kept[index].id); }) < kLogs);
+  site.setFault(nullptr);
+}
+
 TEST_CASE("kept: a log without records differs from a lost one") {
   KeptSite site(false);
   site.open(1);
