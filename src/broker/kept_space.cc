@@ -77,6 +77,9 @@ class KeptSpace {
       if (isNearlyFull(*disk)) wanted = UINT64_MAX;
       if (wanted == 0 && std::cmp_greater(disk->usage.inodePercent, percent)) {
         std::vector<KeptBytes> oldest = co_await gather(*disk, std::nullopt);
+        // Other programs may be using the inodes, so a real accident stays until they are nearly used up.
+        if (disk->usage.inodePercent < storage::kKeptInodePercentMax)
+          std::erase_if(oldest, [](const KeptBytes& kept) { return kept.isLongLived; });
         oldest.resize((oldest.size() + 1) / 2);
         co_await evictOldest(std::move(oldest), UINT64_MAX, 0);
       }
