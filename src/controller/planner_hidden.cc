@@ -17,6 +17,12 @@ constexpr int64_t kMsPerHour = 3'600'000;
 // Retention moves the start at each of its checks. Beyond the first number of steps, those moves share one.
 constexpr size_t kSeparateSteps = 16, kHidingStepsMax = 128;
 constexpr size_t kExpiredPerEntry = 2000;
+constexpr size_t kCutsMax = 2 * metadata::kHiddenEpochsMax;
+
+template <class Item>
+void keepLast(std::vector<Item>& items, size_t count) {
+  items.erase(items.begin(), items.end() - static_cast<ptrdiff_t>(std::min(count, items.size())));
+}
 
 bool isWithinWindow(WallMs time, WallMs now, int64_t windowMs) { return now - time < windowMs; }
 
@@ -61,6 +67,15 @@ void addStep(Hidden& hidden, const AlterHiddenRequest::Partition& asked, const N
     hidden.steps.push_back({from, time, time, asked.cause});
 }
 
+// Epochs that the leader has removed from its log stay, because a replica that is down may have them.
+void addEpochs(Hidden& hidden, const std::vector<metadata::HiddenEpoch>& epochs) {
+  for (const metadata::HiddenEpoch& added : epochs) {
+    std::erase_if(hidden.epochs, [&](const metadata::HiddenEpoch& each) { return each.epoch == added.epoch; });
+    hidden.epochs.push_back(added);
+  }
+  keepLast(hidden.epochs, metadata::kHiddenEpochsMax);
+}
+
 // The state that results from a leader's proposal. Without steps, the partition hides nothing.
 Result<Hidden> nextHidden(const Now& now, const config::BrokerSettings& settings, NodeId broker,
                           const AlterHiddenRequest::Partition& asked) {
@@ -79,6 +94,7 @@ Result<Hidden> nextHidden(const Now& now, const config::BrokerSettings& settings
     if (whyNotKept(now.image, settings, *now.image.topic(asked.id.topic)) != NotKept::no)
       return failure(Error::policyViolation, "the controller's settings keep no records of this topic");
     addStep(next, asked, now);
+    addEpochs(next, asked.epochs);
     if (asked.cause == HidingStep::Cause::trim &&
         (next.isQueue || isTrimmedLikeQueue(next, now.wall, settings.restoreWindowMs))) {
       next.isQueue = true;
@@ -107,7 +123,9 @@ void storeCut(std::vector<metadata::Record>& records, const metadata::Image& ima
   const metadata::HiddenRef present = image.hidden(asked.id);
   if (!present || present->epoch >= asked.leaderEpoch || present->start <= asked.epochEnd) return;
   metadata::Partition partition = *image.partition(asked.id);
-  partition.cutHidden = {asked.epochEnd, present->start, present->epoch};
+  for (const metadata::HiddenEpoch& records : present->epochs)
+    if (records.to > asked.epochEnd) partition.cutHidden.push_back({asked.epochEnd, records});
+  keepLast(partition.cutHidden, kCutsMax);
   ++partition.partitionEpoch;
   records.emplace_back(
       metadata::PartitionsRecord{asked.id.topic, asked.id.partition, {metadata::recordOf(partition)}, {}});
@@ -186,7 +204,7 @@ Plan<Result<void>> Planner::restoreRecords(Now now, const RestoreRecordsRequest&
     next.limitTo(start);
     storeHidden(plan.records, now.image, id, next);
     metadata::Partition partition = *topic->partition(index);
-    if (start < partition.cutHidden.from) partition.cutHidden = {};
+    std::erase_if(partition.cutHidden, [&](const metadata::CutHidden& cut) { return start < cut.from; });
     ++partition.partitionEpoch;
     plan.records.emplace_back(metadata::PartitionsRecord{topic->id, index, {metadata::recordOf(partition)}, {}});
   }

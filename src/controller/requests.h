@@ -309,12 +309,13 @@ struct AlterHiddenRequest {
     TopicIdPartition id;
     LeaderEpoch leaderEpoch = kNoLeaderEpoch;
     int32_t partitionEpoch = -1;  // a restore raises it, so no earlier proposal hides the restored records again
-    Offset epochEnd{0};           // where Hidden::epoch ends in the leader's log
+    Offset epochEnd{0};           // up to here, the leader's log has the records that Hidden means
     Offset from{0};               // the visible start moves from here
     Offset to{0};                 // to here; 0: it stays
     metadata::HidingStep::Cause cause = metadata::HidingStep::Cause::trim;
     bool isRemoved = false;  // the leader has removed these records without keeping them
     Offset removedBelow{0};
+    std::vector<metadata::HiddenEpoch> epochs = {};  // of the records below `to`
   };
   // From any replica whose disk needs the space.
   struct Eviction {

@@ -18,6 +18,7 @@ std::optional<Offset> Hidden::startAt(WallMs time) const {
 
 void Hidden::limitTo(Offset end) {
   for (Offset* offset : {&start, &removeBelow, &removedBelow}) *offset = std::min(*offset, end);
+  for (HiddenEpoch& each : epochs) each.to = std::min(each.to, end);
   std::erase_if(steps, [end](const HidingStep& step) { return step.from >= end; });
 }
 
@@ -34,6 +35,8 @@ HiddenRef hiddenOf(const HiddenRecord& record) {
     hidden.steps.push_back(
         {Offset(step.from), WallMs(step.first), WallMs(step.last), static_cast<HidingStep::Cause>(step.cause)});
   }
+  for (size_t i = 0; i + 2 <= record.epochs.size(); i += 2)
+    hidden.epochs.push_back({LeaderEpoch(static_cast<int32_t>(record.epochs[i])), Offset(record.epochs[i + 1])});
   return std::make_shared<const Hidden>(std::move(hidden));
 }
 
@@ -48,6 +51,7 @@ Record recordOf(const TopicIdPartition& id, const Hidden* hidden) {
   record.removedBelow = hidden->removedBelow.value();
   record.removal = std::to_underlying(hidden->removal);
   record.isQueue = hidden->isQueue;
+  for (const auto& [epoch, to] : hidden->epochs) record.epochs.insert(record.epochs.end(), {epoch.value(), to.value()});
   for (const HidingStep& step : hidden->steps)
     record.steps.push_back(
         {step.from.value(), step.first.value(), step.last.value(), std::to_underlying(step.cause), {}});

@@ -55,11 +55,20 @@ enum class HiddenRemoval : int8_t {
   notKept,  // the partition is a queue, the topic is excluded, or the controller could not be reached
 };
 
-// An unclean election has taken these hidden records out of the log, and their offsets go to new records. A diverged
-// replica may still have them, and must treat them as deleted.
+// The leader that deleted had this leader epoch in its log. Logs are equal up to the end of an epoch that both have, so
+// in any log with that epoch, the records below `to` and below the epoch's end are the deleted ones.
+struct HiddenEpoch {
+  LeaderEpoch epoch{0};
+  Offset to{0};
+  friend bool operator==(const HiddenEpoch&, const HiddenEpoch&) = default;
+};
+inline constexpr size_t kHiddenEpochsMax = 32;
+
+// An unclean election has taken the hidden records from `from` on out of the log, and their offsets go to new records.
+// A diverged replica may still have them, and must treat them as deleted.
 struct CutHidden {
-  Offset from{0}, to{0};
-  LeaderEpoch epoch{0};  // as in Hidden
+  Offset from{0};
+  HiddenEpoch records;
   friend bool operator==(const CutHidden&, const CutHidden&) = default;
 };
 
@@ -70,8 +79,9 @@ struct Hidden {
   Offset removeBelow{0};   // no restore goes below it, and the leader removes these records
   Offset removedBelow{0};  // the leader has reported that the in-sync replicas start here or later
   HiddenRemoval removal = HiddenRemoval::none;
-  std::vector<HidingStep> steps = {};  // oldest first. Removed ones stay for a while, so a restore can name the loss
-  bool isQueue = false;                // it is trimmed so often that its trims are not kept
+  std::vector<HidingStep> steps = {};    // oldest first. Removed ones stay for a while, so a restore can name the loss
+  bool isQueue = false;                  // it is trimmed so often that its trims are not kept
+  std::vector<HiddenEpoch> epochs = {};  // oldest first. They tell the hidden records from those of a diverged log
 
   bool isKept() const { return removeBelow < start; }
   bool isRemoved() const { return removedBelow >= start; }

@@ -38,8 +38,10 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->absentDirectories = decodeAbsentDirectories(from.absentDirectories);
   partition->away = toNodes(from.away);
   partition->restoredEpoch = LeaderEpoch(from.restoredEpoch);
-  if (const auto& cut = from.cutHidden; cut.size() == 3)
-    partition->cutHidden = {Offset(cut[0]), Offset(cut[1]), LeaderEpoch(static_cast<int32_t>(cut[2]))};
+  const std::vector<int64_t>& cuts = from.cutHidden;
+  for (size_t i = 0; i + 3 <= cuts.size(); i += 3)
+    partition->cutHidden.push_back(
+        {Offset(cuts[i]), {LeaderEpoch(static_cast<int32_t>(cuts[i + 2])), Offset(cuts[i + 1])}});
   return partition;
 }
 
@@ -548,8 +550,8 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.absentDirectories = encodeAbsentDirectories(from.absentDirectories);
   record.away = toNumbers(from.away);
   record.restoredEpoch = from.restoredEpoch.value();
-  if (const CutHidden& cut = from.cutHidden; cut != CutHidden{})
-    record.cutHidden = {cut.from.value(), cut.to.value(), cut.epoch.value()};
+  for (const auto& [first, records] : from.cutHidden)
+    record.cutHidden.insert(record.cutHidden.end(), {first.value(), records.to.value(), records.epoch.value()});
   return record;
 }
 

@@ -48,8 +48,8 @@ struct Partition {
   std::vector<AbsentDirectory> absentDirectories = {};
   // Replicas on a disk that has failed or is missing. They count as down, although their brokers run.
   std::vector<NodeId> away = {};
-  LeaderEpoch restoredEpoch{0};  // the first one after the topic's last restore; 0: it was never deleted
-  CutHidden cutHidden = {};
+  LeaderEpoch restoredEpoch{0};           // the first one after the topic's last restore; 0: it was never deleted
+  std::vector<CutHidden> cutHidden = {};  // oldest first
 
   bool isAway(NodeId node) const { return std::find(away.begin(), away.end(), node) != away.end(); }
   // Those that are being added do not count: a reassignment changes it only when all its replicas are in sync.

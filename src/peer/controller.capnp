@@ -476,6 +476,11 @@ struct AlterHiddenRequest {
     cause @6 :Int8;
     isRemoved @7 :Bool;
     removedBelow @8 :Int64;
+    epochs @9 :List(HiddenEpoch);
+  }
+  struct HiddenEpoch {
+    epoch @0 :Int32;
+    to @1 :Int64;
   }
   struct Eviction {
     id @0 :TopicIdPartition;

@@ -238,8 +238,9 @@ MQ_MEMBERS(RestoreTopicRequest, topic, partitions, nextProducerId, id)
 
 // --- hidden records
 
+MQ_MEMBERS(metadata::HiddenEpoch, epoch, to)
 void members(Fields& field, AlterHiddenRequest::Partition& partition) {
-  MQ_FIELDS(partition, id, leaderEpoch, partitionEpoch, isRemoved);
+  MQ_FIELDS(partition, id, leaderEpoch, partitionEpoch, isRemoved, epochs);
   field("epochEnd", partition.epochEnd, {.min = 0});
   field("from", partition.from, {.min = 0});
   field("to", partition.to, {.min = 0});

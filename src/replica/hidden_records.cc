@@ -1,6 +1,7 @@
 #include "replica/hidden_records.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "replica/partition.h"
 #include "storage/committed_segments.h"
@@ -27,6 +28,22 @@ Offset endOfEpoch(const storage::Log& log, LeaderEpoch epoch) {
   return later == log.epochs().end() ? log.end() : later->start;
 }
 
+// 0 if the log has no record of that epoch.
+Offset endInLog(const storage::Log& log, const metadata::HiddenEpoch& records) {
+  if (!std::ranges::binary_search(log.epochs(), records.epoch, {}, &storage::EpochStart::epoch)) return Offset(0);
+  return std::min(records.to, endOfEpoch(log, records.epoch));
+}
+
+// The first and the last epoch always count, because a follower may lack those that were removed or compacted away.
+std::vector<metadata::HiddenEpoch> epochsBelow(const storage::Log& log, Offset to) {
+  std::vector<metadata::HiddenEpoch> found;
+  for (const storage::EpochStart& each : log.epochs())
+    if (each.start < to || found.empty() || each.epoch == log.epochs().back().epoch)
+      found.push_back({each.epoch, std::min(to, endOfEpoch(log, each.epoch))});
+  if (found.size() > metadata::kHiddenEpochsMax) found.erase(found.begin(), found.end() - metadata::kHiddenEpochsMax);
+  return found;
+}
+
 storage::RetentionRules presentRules(const storage::Log& log, const config::TopicSettings& settings) {
   storage::RetentionRules rules = log.retentionRules();
   rules.ms = settings.retentionMs;
@@ -38,28 +55,38 @@ storage::RetentionRules presentRules(const storage::Log& log, const config::Topi
 
 // --- what is hidden
 
+Offset HiddenRecords::sharedEnd() const {
+  Offset end(0);
+  if (record_ == nullptr) return end;
+  for (const metadata::HiddenEpoch& records : record_->epochs | std::views::reverse) {
+    end = std::max(end, endInLog(*replica_.log_, records));
+    if (end >= record_->start) break;
+  }
+  return end;
+}
+
+// Where either log knows no epoch, it had no local record to compare.
 Offset HiddenRecords::epochEnd() const {
-  return record_ != nullptr && replica_.log_ != nullptr ? endOfEpoch(*replica_.log_, record_->epoch) : Offset(0);
+  if (record_ == nullptr || replica_.log_ == nullptr) return Offset(0);
+  const Offset end = endOfEpoch(*replica_.log_, record_->epoch);
+  const std::vector<storage::EpochStart>& own = replica_.log_->epochs();
+  if (own.empty() || record_->epochs.empty() || record_->epochs.back().to < record_->start) return end;
+  return std::min(end, std::max(own.front().start, sharedEnd()));
 }
 
 Offset HiddenRecords::cutEnd() const {
-  const storage::Log* log = replica_.log_;
-  if (cut_.to == Offset(0) || log == nullptr || log->epochs().empty() || log->epochs().front().epoch > cut_.epoch)
-    return Offset(0);
-  const Offset end = std::min(cut_.to, endOfEpoch(*log, cut_.epoch));
-  return end > cut_.from ? end : Offset(0);
+  Offset highest(0);
+  if (replica_.log_ == nullptr) return highest;
+  for (const metadata::CutHidden& cut : cuts_)
+    if (const Offset end = endInLog(*replica_.log_, cut.records); end > cut.from) highest = std::max(highest, end);
+  return highest;
 }
 
 Offset HiddenRecords::committedEnd() const {
   return std::max(record_ ? std::min(record_->start, epochEnd()) : Offset(0), cutEnd());
 }
 
-// A log with a record of that epoch has the history of the leader that trimmed.
-Offset HiddenRecords::deletedEnd() const {
-  const bool applies =
-      record_ && std::ranges::count(replica_.log_->epochs(), record_->epoch, &storage::EpochStart::epoch) > 0;
-  return applies ? committedEnd() : cutEnd();
-}
+Offset HiddenRecords::deletedEnd() const { return std::max(sharedEnd(), cutEnd()); }
 
 Offset HiddenRecords::knownEnd() const {
   return std::min(std::max(committedEnd(), leadersEnd_), replica_.highWatermark_);
@@ -384,6 +411,7 @@ std::optional<HiddenRecords::Proposal> HiddenRecords::proposal() const {
     next.cause = HidingCause::retention;
     next.partitionEpoch = expiry_->partitionEpoch;
   }
+  if (next.to > Offset(0)) next.epochs = epochsBelow(*replica_.log_, next.to);
   const Followers& followers = replica_.followers();
   if (record_ != nullptr && std::min(removedBelow_, record_->start) > record_->removedBelow &&
       followers.mayCommit(replica_.inSyncNeeded()) && followers.beginAt(removedBelow_))

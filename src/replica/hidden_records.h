@@ -40,7 +40,7 @@ class HiddenRecords {
   HiddenRecords(Partition& replica, Shard& shard) : replica_(replica), shard_(shard) {}
 
   // Clients see nothing below this offset. It is 0 if nothing is hidden, and never above the high watermark.
-  Offset end() const { return record_ || leadersEnd_ > Offset(0) || cut_.to > Offset(0) ? knownEnd() : Offset(0); }
+  Offset end() const { return record_ || leadersEnd_ > Offset(0) || !cuts_.empty() ? knownEnd() : Offset(0); }
   Offset committedEnd() const;  // by this node's metadata, as far as that applies to this log
   // Of a diverged log: its records below this offset were deleted, whatever the leader has at their offsets.
   Offset deletedEnd() const;
@@ -77,7 +77,7 @@ class HiddenRecords {
 
   // --- for the partition
   void setRecord(metadata::HiddenRef record, int64_t metadataOffset);
-  void setCut(const metadata::CutHidden& cut) { cut_ = cut; }
+  void setCuts(const std::vector<metadata::CutHidden>& cuts) { cuts_ = cuts; }
   void setFormerRetention(const metadata::FormerRetention* former);
   void beginEpoch();
   void forgetExpiry() { expiry_.reset(); }  // the settings have changed
@@ -94,9 +94,10 @@ class HiddenRecords {
   };
 
   Offset knownEnd() const;
-  Offset epochEnd() const;
-  Offset cutEnd() const;  // 0 unless this log has the records of `cut_`
-  bool leads() const;     // and its log can be used
+  Offset sharedEnd() const;  // of the hidden records of which this log has the epoch
+  Offset epochEnd() const;   // the offsets of `record_` count up to here
+  Offset cutEnd() const;     // 0 unless this log has records of `cuts_`
+  bool leads() const;        // and its log can be used
   bool isNearlyFull() const;
   bool isRecalling() const;
   Offset removalGoal() const;
@@ -114,7 +115,7 @@ class HiddenRecords {
   Shard& shard_;
   metadata::HiddenRef record_;
   int64_t version_ = 0;
-  metadata::CutHidden cut_;
+  std::vector<metadata::CutHidden> cuts_;
   std::optional<metadata::Retention> former_;
 
   Offset leadersEnd_{0};  // as a follower has heard in this leader epoch

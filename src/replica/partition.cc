@@ -67,7 +67,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   replicas_ = assignment.replicas;
   adding_ = assignment.adding;
   restoredEpoch_ = assignment.restoredEpoch;
-  hidden_.setCut(assignment.cutHidden);
+  hidden_.setCuts(assignment.cutHidden);
   // A follower that is no longer in sync or eligible is checked for a missed recall at its next fetch.
   const bool rechecks = asLeader_.setEligible(assignment) && wasLeader && tierHead()->sequence > 0;
   const bool wasInSync = std::exchange(isInSync_, std::ranges::count(assignment.isr, self_) > 0);

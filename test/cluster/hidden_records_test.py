@@ -1,5 +1,6 @@
 """Hidden records of live topics, where they meet a lack of space, damage, crashes and the loss of a cluster."""
 import os
+import time
 
 import pytest
 
@@ -119,6 +120,54 @@ def test_hidden_records_that_an_unclean_election_cuts_off_stay_deleted(leads_aga
             cluster.wait_in_sync("t", WITHIN, replicas=2)
             aside = b"".join(path.read_bytes() for path in (first.data / "quarantine").rglob("*.log"))
             assert value(99) in aside and value(30) not in aside
+
+
+@pytest.mark.parametrize("ending", ["follows", "leads", "leads before a correction", "leads with its own trim"])
+def test_a_trim_deletes_no_other_records_that_have_its_offsets(ending):
+    with Quorum(1, *settings(shards=1), brokers=3) as cluster:
+        first, second, third = cluster[2], cluster[3], cluster[4]
+        place(first, "t", [2, 3, 4], min_insync_replicas=1, unclean_leader_election_enable="true", **dict(LOCAL, internal_segment_bytes=2048))
+        cluster.wait_in_sync("t", WITHIN, replicas=3)
+        fill(first, "t", 0, 10)
+        assert second.stop() == 0 and third.stop() == 0
+        fill(first, "t", 10, 100)
+        if ending == "leads with its own trim":
+            trim(first, "t", 80)
+        assert first.stop() == 0
+        fill(second.start(), "t", 10, 50)
+        assert second.stop() == 0
+        fill(second.start(), "t", 50, 55)  # the trim ends in an earlier epoch, which the first replica lacks too
+        trim(second, "t", 40)
+        assert second.stop() == 0
+        if ending != "leads before a correction":
+            fill(third.start(), "t", 10, 15)
+            trim(third, "t", 11)  # by then the controller knows where the log was cut
+        if ending == "follows":
+            first.start()
+            assert eventually(lambda: 2 in cluster.describe("t", third)[0]["isr"], WITHIN)
+            aside = b"".join(path.read_bytes() for path in (first.data / "quarantine").rglob("*.log"))
+            assert all(value(offset) in aside for offset in range(10, 100))
+            return
+        if ending != "leads before a correction":
+            assert third.stop() == 0
+        start = 80 if ending == "leads with its own trim" else 10
+        wait_for_starts(first.start(), "t", [start])
+        assert offsets(first, "t") == list(range(start, 100))
+
+
+def test_hidden_records_stay_when_other_programs_use_many_inodes():
+    with disk_node(1, *SMALL, size="256m,nr_inodes=2000", faults=False) as node:
+        for topic in "real", "ci":
+            write_blocks(node, topic, 6)
+        keep(node, "real", "empty")
+        node.mq("topic", "delete", "ci", "--yes")
+        files = node.disks[0].files
+        (files / "other").mkdir()
+        for index in range(os.statvfs(files).f_ffree - 400):
+            (files / "other" / str(index)).touch()
+        assert eventually(lambda: "kept-evicted" in node.log_path.read_text(), WITHIN)
+        time.sleep(4)  # for the next round of evictions
+        node.mq("topic", "restore", "real", "--since", "-10m")
 
 
 def test_a_new_broker_with_a_short_retention_only_hides_records():

@@ -11,7 +11,8 @@ HIDDEN, PLANNER = "src/replica/hidden_records.cc", "src/controller/planner_hidde
 
 FAULTS = {
     "a stale follower serves hidden records": (HIDDEN, "std::max(committedEnd(), leadersEnd_)", "committedEnd()"),
-    "offsets stay hidden after an unclean election": (HIDDEN, "endOfEpoch(*replica_.log_, record_->epoch)", "Offset(INT64_MAX)"),
+    "offsets stay hidden after an unclean election": (HIDDEN, "if (record_ == nullptr || replica_.log_ == nullptr) return Offset(0);",
+                                                      "if (record_ == nullptr || replica_.log_ == nullptr) return Offset(0);\n  if (record_) return Offset(INT64_MAX);"),
     "the present retention removes": (HIDDEN, "former != nullptr ? std::optional", "former != nullptr && isRemoving_ ? std::optional"),
     "a leader removes what is kept": (HIDDEN, "record_->start : record_->removeBelow;", "record_->start : record_->start;"),
     "removed segments wait for their delay": (HIDDEN, "record_ ? record_->start : Offset(0));", "Offset(0));"),
@@ -21,7 +22,7 @@ FAULTS = {
     "a restore conceals a loss": ("src/controller/keeping.cc", "return {wanted, available,", "return {available, available,"),
     "a trim without a controller is forgotten": (HIDDEN, "replica_.log_->setUnreportedEnd(offsets.end);", "{}"),
     "a follower does not hear of such a trim": ("src/replica/partition_leader.cc", "news.unreportedEnd = log().unreportedEnd();", ""),
-    "a diverged replica sets hidden records aside": (PLANNER, "partition.cutHidden = {asked.epochEnd, present->start, present->epoch};", ""),
+    "a diverged replica sets hidden records aside": (PLANNER, "partition.cutHidden.push_back({asked.epochEnd, records});", "{}"),
     "a manifest drops hidden objects": ("src/tier/tiered_partition.cc", "dropBelow(next, partition_->storedStart());", "dropBelow(next, partition_->logStart());"),
 }
 

@@ -148,7 +148,8 @@ class ControllerSamples {
                                                                          Offset(80),
                                                                          metadata::HidingStep::Cause::retention,
                                                                          flag(),
-                                                                         Offset(5)};
+                                                                         Offset(5),
+                                                                         {{LeaderEpoch(2), Offset(80)}}};
                                   }),
                                   {{idPartition(), Offset(number())}}};
       case 22: return RestoreRecordsRequest{id(), {{small(), Offset(number())}}};
