@@ -5,6 +5,7 @@
 
 #include "base/wording.h"
 #include "controller/elections.h"
+#include "replica/removal.h"
 #include "runtime/tasks.h"
 #include "runtime/ticks.h"
 
@@ -85,9 +86,14 @@ Co<std::vector<controller::KeptReport>> inspectKeptLogs(NodeParts& node, peer::K
 
 Co<void> sweepKeptLogs(NodeParts& node) {
   for (Tasks discards(node.first.log(), "disks-task-failed");;) {
-    for (const storage::KeptLogInfo& log : node.disks->keptLogs())
-      if (!log.isLeaving && !isStillNeeded(*node.controller->image(), node.id, log.id))
-        discards.add(node.disks->discardKept(log.disk, log.id, storage::Removal::topicDeleted));
+    const metadata::ImageRef image = node.controller->image();
+    for (const storage::KeptLogInfo& log : node.disks->keptLogs()) {
+      if (log.isLeaving || isStillNeeded(*image, node.id, log.id)) continue;
+      // A partial restore may have lacked this copy.
+      const metadata::TopicRef live = image->topic(log.id.topic);
+      const auto how = live ? replica::removalOf(*image, node.id, log.id, true) : storage::Removal::topicDeleted;
+      discards.add(node.disks->discardKept(log.disk, log.id, how, live ? live->name : ""));
+    }
     reportEvictedLogs(node);
     co_await nextTick(node.first, kKeptLogsSweptEvery);
   }

@@ -74,14 +74,16 @@ bool removeOwnDirectory(FileSystem& files, const std::string& path, IsOwnFile is
   return isEmptied;
 }
 
-std::string moveToQuarantine(FileSystem& files, const std::string& directory, std::string_view name) {
+std::string moveToQuarantine(FileSystem& files, const std::string& directory, std::string_view name,
+                             std::string_view as) {
   constexpr size_t kStemMax = 240;  // leaves room for the number in a file name of 255 bytes
   const std::string from = fmt::format("{}/{}", directory, name);
   if (!files.exists(from)) return {};
   const std::string aside = fmt::format("{}/{}", directory, kQuarantineDirectory);
   files.makeDirectory(aside);
-  std::string target = fmt::format("{}/{}", aside, name);
-  for (int n = 1; files.exists(target); ++n) target = fmt::format("{}/{}.{}", aside, name.substr(0, kStemMax), n);
+  if (as.empty()) as = name;
+  std::string target = fmt::format("{}/{}", aside, as);
+  for (int n = 1; files.exists(target); ++n) target = fmt::format("{}/{}.{}", aside, as.substr(0, kStemMax), n);
   files.rename(from, target);
   return target;
 }

@@ -33,7 +33,8 @@ void shortenReserveFile(FileSystem& files, const std::string& path, uint64_t byt
 void halveReserveFile(FileSystem& files, const std::string& path);
 
 // Moves an entry of the data directory into quarantine/, under a name that is free there, and syncs nothing. Returns
-// the new path, or an empty string if there is no such entry.
-std::string moveToQuarantine(FileSystem& files, const std::string& directory, std::string_view name);
+// the new path, or an empty string if there is no such entry. `as`: its name there, if that is another one.
+std::string moveToQuarantine(FileSystem& files, const std::string& directory, std::string_view name,
+                             std::string_view as = {});
 
 }  // namespace mq::storage

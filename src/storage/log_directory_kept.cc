@@ -263,13 +263,20 @@ Co<void> LogDirectory::State::removeKept(TopicIdPartition id) {
   kept.erase(id);
 }
 
-Co<void> LogDirectory::State::discardKept(TopicIdPartition id, Removal how) {
+Co<void> LogDirectory::State::discardKept(TopicIdPartition id, Removal how, std::string topic) {
   const std::shared_ptr<void> hold = co_await holdKept(id);
   if (!kept.contains(id) || offline) co_return;
   if (how == Removal::evicted && shard.now() < kept.at(id).sparedUntil) co_return;
   if (how == Removal::evicted) evicted.push_back(id);
   try {
-    co_await removeKept(id);
+    if (Kept& entry = kept.at(id); how == Removal::unproven && entry.hasFiles) {
+      entry.isLeaving = true;
+      co_await quarantineAs(keptName(entry.folder), directoryName({topic, id.partition}), entry.folder.start, how);
+      co_await syncKept();
+      kept.erase(id);
+    } else {
+      co_await removeKept(id);
+    }
   } catch (const kj::Exception& reason) {
     kept.at(id).isLeaving = false;
     if (!isNoSpace(reason)) fail("deleting " + path(keptName(kept.at(id).folder)), reason);

@@ -336,14 +336,19 @@ Co<void> LogDirectory::State::unlinkDirectory(std::string name) {
 }
 
 Co<void> LogDirectory::State::quarantine(std::string name, Removal why) {
+  const Offset start = why == Removal::unproven ? catalog.get(Catalog::logStart, partitionNamed(name), {}) : Offset(0);
+  return quarantineAs(name, name, start, why);
+}
+
+Co<void> LogDirectory::State::quarantineAs(std::string name, std::string as, Offset start, Removal why) {
   if (why == Removal::unproven)
-    co_await runRetrying(Pool::sync, [&files = shard.files(), directory = path(name),
-                                      start = catalog.get(Catalog::logStart, partitionNamed(name), {})] {
+    co_await runRetrying(Pool::sync, [&files = shard.files(), directory = path(name), start] {
       markSetAside(files, directory, start);
     });
   const std::string aside = path(kQuarantineDirectory);
-  const std::string to = co_await shard.run(
-      Pool::sync, [&files = shard.files(), root = options.path, name] { return moveToQuarantine(files, root, name); });
+  const std::string to = co_await shard.run(Pool::sync, [&files = shard.files(), root = options.path, name, as] {
+    return moveToQuarantine(files, root, name, as);
+  });
   if (to.empty()) co_return;
   co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path, aside] {
     files.syncDirectory(aside);

@@ -109,7 +109,7 @@ struct LogDirectory::State {
   Co<bool> keep(std::string directory, TopicIdPartition id, std::optional<KeptFolder> ofOpenLog);
   Co<bool> takeBack(TopicPartition name, TopicId topic);  // true: the kept files are listed under this name
   Co<std::optional<KeptCopy>> inspectKept(TopicIdPartition id, bool spares);
-  Co<void> discardKept(TopicIdPartition id, Removal how);
+  Co<void> discardKept(TopicIdPartition id, Removal how, std::string topic = {});
   Co<void> removeKept(TopicIdPartition id);  // the caller holds it
   Co<bool> evictAllKept();
   Co<void> syncKept();
@@ -146,6 +146,7 @@ struct LogDirectory::State {
   size_t unrecovered() const;
   Co<void> unlinkDirectory(std::string name);
   Co<void> quarantine(std::string name, Removal why);
+  Co<void> quarantineAs(std::string name, std::string as, Offset start, Removal why);
   Co<void> renameDurably(std::string from, std::string to);
   // Callers share one sync, so that many deletions do not queue theirs ahead of the syncs of producers.
   kj::Promise<void> syncDirectory(const std::string& directory);

@@ -228,6 +228,21 @@ def test_a_silent_broker_stops_a_restore_and_fails_an_erasure():
         assert not has_bytes(silent.data, b"in secret")
 
 
+def test_a_copy_that_a_partial_restore_lacked_outlives_a_move():
+    with Quorum(1, *FAST, brokers=2) as cluster:
+        node, silent = cluster[2], cluster[3]
+        place(node, "t", [3], compression_type="producer")
+        send(silent, "t", batch([b"the only copy"], now_ms()))
+        node.mq("topic", "delete", "t", "--yes")
+        assert eventually(lambda: any(silent.data.glob("kept/*-0.*")), WITHIN)
+        assert silent.stop() == 0
+        restore(node, "t", "--partial")
+        assert cluster.describe("t")[0]["replicas"] == [2]
+        silent.start()
+        assert eventually(lambda: has_bytes(silent.data / "quarantine" / "t-0", b"the only copy"), WITHIN)
+        assert not any(silent.data.glob("kept/*-0.*"))
+
+
 def test_namesakes_and_transactions():
     with Node(*FAST) as node:
         filled(node, "t")

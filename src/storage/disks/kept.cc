@@ -26,9 +26,9 @@ DiskParts* Disks::State::keeperOf(const TopicIdPartition& id) const {
   return best;
 }
 
-Co<void> Disks::State::discardKept(DiskIndex disk, TopicIdPartition id, Removal how) {
+Co<void> Disks::State::discardKept(DiskIndex disk, TopicIdPartition id, Removal how, std::string topic) {
   LogDirectory::State& directory = *disks.at(disk)->directory;
-  co_await directory.failureSignal.unlessRaised(detached<void>(directory.tasks, directory.discardKept(id, how)))
+  co_await directory.failureSignal.unlessRaised(detached<void>(directory.tasks, directory.discardKept(id, how, topic)))
       .catch_([](kj::Exception&&) {});  // the disk has failed and said so, or the node stops
 }
 
@@ -106,8 +106,8 @@ kj::Promise<std::vector<KeptCopy>> Disks::inspectKept(TopicId topic, bool spares
   return state_->inspectKept(topic, spares);
 }
 
-kj::Promise<void> Disks::discardKept(DiskIndex disk, TopicIdPartition id, Removal how) {
-  return state_->discardKept(disk, id, how);
+kj::Promise<void> Disks::discardKept(DiskIndex disk, TopicIdPartition id, Removal how, std::string topic) {
+  return state_->discardKept(disk, id, how, std::move(topic));
 }
 
 std::vector<TopicIdPartition> Disks::takeEvicted() {

@@ -109,7 +109,7 @@ struct Disks::State {
   DiskParts* keeperOf(const TopicIdPartition& id) const;  // null: no disk that is online
   std::vector<KeptLogInfo> keptLogs() const;
   Co<std::vector<KeptCopy>> inspectKept(TopicId topic, bool spares);
-  Co<void> discardKept(DiskIndex disk, TopicIdPartition id, Removal how);
+  Co<void> discardKept(DiskIndex disk, TopicIdPartition id, Removal how, std::string topic = {});
   Co<void> placeKept(TopicIdPartition id);  // a restored log is opened on the disk that has its folder
   Co<void> keepRenamed(NameOf nameOf);
   kj::Promise<bool> evictKept(const Eviction& eviction);
