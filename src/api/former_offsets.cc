@@ -1,5 +1,6 @@
 #include "api/former_offsets.h"
 
+#include <algorithm>
 #include <charconv>
 #include <set>
 
@@ -36,29 +37,40 @@ void addFormerOffsets(const monitor::Change& change, FormerOffsets& into) {
 }
 
 // `silent` gains the brokers that do not answer, so that each delays only one query.
-Co<bool> hasDeletionEvent(Call& call, EventQuery query, std::set<NodeId>& silent) {
+Co<std::vector<Event>> findDeletions(Call& call, EventQuery query, std::set<NodeId>& silent) {
   query.kinds = {"topic-deleted"};
-  query.limit = 1;
-  const FoundEvents found = co_await findEvents(call, std::move(query), silent);
+  FoundEvents found = co_await findEvents(call, std::move(query), silent);
   silent.insert(found.unavailableBrokers.begin(), found.unavailableBrokers.end());
-  co_return !found.events.empty();
+  co_return std::move(found.events);
+}
+
+bool isDeletionOf(const Event& deletion, const TopicId& topic) {
+  const auto namesTopic = [id = topic.toString()](const monitor::Change::Value& value) {
+    return value.name == controller::kKeptIdValue && value.from == id;
+  };
+  return std::ranges::any_of(deletion.changes, [&](const monitor::Change& change) {
+    return !change.isSetting && std::ranges::any_of(change.values, namesTopic);
+  });
 }
 
 std::string silenceOf(const std::set<NodeId>& brokers) {
   return fmt::format("broker{} {} did not answer", brokers.size() > 1 ? "s" : "", fmt::join(brokers, ", "));
 }
 
-// Their offsets belong to records that are gone, also if the name is in use again.
+// Their offsets belong to records that are gone, also if the name is in use again. But the topic that the first
+// deletion took may have been restored.
 Co<void> leaveOutDeletedTopics(Call& call, WallMs since, std::set<NodeId> silent, FormerOffsets& former) {
   std::set<std::string> topics;
   for (const auto& entry : former.offsets) topics.insert(entry.first.topic);
-  EventQuery query{.since = since};
-  const bool isAnyDeleted = co_await hasDeletionEvent(call, query, silent);
+  const EventQuery any{.since = since, .limit = 1};
+  const bool isAnyDeleted = !(co_await findDeletions(call, any, silent)).empty();
   for (const std::string& topic : topics) {
-    query.topic = topic;
-    bool isDeleted = call.context.image().topic(topic) == nullptr;
-    if (!isDeleted && isAnyDeleted) isDeleted = co_await hasDeletionEvent(call, query, silent);
-    if (!isDeleted) continue;
+    const metadata::TopicRef live = call.context.image().topic(topic);
+    const EventQuery query{.topic = topic, .since = since};
+    std::vector<Event> deletions;
+    if (live && isAnyDeleted) deletions = co_await findDeletions(call, query, silent);
+    if (live && (deletions.empty() || (deletions.size() < query.limit && isDeletionOf(deletions.back(), live->id))))
+      continue;
     former.warnings.push_back(
         fmt::format("topic {} was deleted after the event, so its offsets are not restored", topic));
     std::erase_if(former.offsets, [&](const auto& entry) { return entry.first.topic == topic; });

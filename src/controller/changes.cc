@@ -320,6 +320,7 @@ Changes changesOfNewTopic(const metadata::Image& after, const metadata::Topic& t
 Changes changesOfDeletedTopic(const metadata::Image& before, const metadata::Topic& topic, bool isKept) {
   Changes changes = changesOfExistence(before, topic, /*isNew=*/false);
   if (!isKept) return changes;
+  changes.front().values.push_back({std::string(kKeptIdValue), topic.id.toString(), std::nullopt});
   changes.front().undo = topicRestoreCommand(topic.name, topic.id);
   changes.front().note = kWhileKeptNote;
   return changes;

@@ -35,6 +35,8 @@ using Changes = std::vector<Change>;
 // "LEAD: a from 1 to 2, b from unset to 3 and 5 more"
 std::string summaryOfValues(std::string_view lead, std::span<const Change::Value> values);
 
+// A value of the deletion of a topic that is kept. It tells a restored topic from a later one of that name.
+inline constexpr std::string_view kKeptIdValue = "id";
 inline constexpr std::string_view kWhileKeptNote = "The restore works while 'mq topic list --deleted' shows the topic.";
 std::string topicRestoreCommand(std::string_view topic, const TopicId& id);
 // `flags` begin with a blank.

@@ -91,6 +91,12 @@ def test_a_group_gets_the_previewed_offsets_and_its_former_ones(node):
     result = api.post("/groups/g/restore", restore)
     assert result["offsets"] == [] and "was deleted after the event" in result["warnings"][0]
     assert node.mq("group", "restore", "g", "--event", str(restore["event_ms"]), check=False).returncode == 3
+    node.mq("topic", "delete", "jobs", "--yes")
+    first, second = (row["id"] for row in api.items("/deleted", contains="jobs"))
+    for topic_id, offsets in (second, []), (first, [5, None]):
+        api.post("/deleted/jobs/restore", {"id": topic_id})
+        assert [move["to"] for move in api.post("/groups/g/restore", {**restore, "dry_run": True})["offsets"]] == offsets
+        node.mq("topic", "delete", "jobs", "--yes")
 
 
 def test_a_restore_is_only_previewed_while_the_group_runs(node):

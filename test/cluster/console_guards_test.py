@@ -49,6 +49,15 @@ def test_the_setting_of_a_deleted_topic_does_not_reach_its_successor(browser):
         expect(console.dialog.get_by_role("button", name="Take back")).to_be_disabled()
         assert api.items("/topics/t/settings", changed=True) == []
 
+        console.confirm("Cancel")
+        [first] = api.items("/deleted")
+        node.mq("topic", "delete", "t", "--yes")
+        api.post("/deleted/t/restore", {"id": first["id"]})
+        console.open_dialog("Take back")
+        expect(console.card("Preview")).to_contain_text("60000")
+        console.confirm("Take back")
+        assert [row["key"] for row in api.items("/topics/t/settings", changed=True)] == ["retention.ms"]
+
 
 def test_disks_get_only_the_previewed_moves(browser):
     small = ("--set", "disk.reserve.bytes=0", "--set", "log.journal.bytes=262144", "--set", "shards=2")

@@ -108,9 +108,11 @@ function ownerOf(subject) {
 function useTopicOf(event, topic) {
   const found = useQuery(topic ? "GET /topics/{topic}" : null, { topic: topic ?? "" }, { everyMs: 0 });
   const id = (useRef(found.data?.id).current ??= found.data?.id);
-  const deletions = useQuery(id ? "GET /events" : null, { topic, kind: ["topic-deleted"], since_ms: event.time_ms, limit: 1 }, { everyMs: 0 });
+  const deletions = useQuery(id ? "GET /events" : null, { topic, kind: ["topic-deleted"], since_ms: event.time_ms, limit: 100 }, { everyMs: 0 });
   if (!topic) return {};
-  if (deletions.data?.items.length) return { id: null, mistake: "The topic was deleted after this change. Another one has its name now." };
+  const first = deletions.data?.items.at(-1);
+  const isRestored = !deletions.data?.next && first?.changes[0]?.values.some(({ name, from }) => name === "id" && from === id);
+  if (first && !isRestored) return { id: null, mistake: "The topic was deleted after this change. Another one has its name now." };
   const [silent] = deletions.data?.unavailable_brokers ?? [];
   if (silent !== undefined) return { id, warning: `Broker ${silent} does not answer, so it is unknown whether this is still the same topic.` };
   return { id: deletions.data ? id : null, mistake: (found.problem ?? deletions.problem)?.message };
