@@ -133,7 +133,8 @@ class Disks {
   kj::Promise<std::vector<KeptCopy>> inspectKept(TopicId topic, bool spares);
   // Resolves when the space is free, or the disk has failed. A log that is spared is not evicted. An unproven one moves
   // to quarantine/, under the name of `topic`.
-  kj::Promise<void> discardKept(DiskIndex disk, TopicIdPartition id, Removal how = Removal::evicted, std::string topic = {});
+  kj::Promise<void> discardKept(DiskIndex disk, TopicIdPartition id, Removal how = Removal::evicted,
+                                std::string topic = {});
   std::vector<TopicIdPartition> takeEvicted();  // also those that were never kept, for lack of space
   // Before any log opens: a topic that was restored under another name while the node was down gets its files.
   kj::Promise<void> keepRenamed(NameOf nameOf);

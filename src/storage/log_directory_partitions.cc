@@ -342,9 +342,8 @@ Co<void> LogDirectory::State::quarantine(std::string name, Removal why) {
 
 Co<void> LogDirectory::State::quarantineAs(std::string name, std::string as, Offset start, Removal why) {
   if (why == Removal::unproven)
-    co_await runRetrying(Pool::sync, [&files = shard.files(), directory = path(name), start] {
-      markSetAside(files, directory, start);
-    });
+    co_await runRetrying(
+        Pool::sync, [&files = shard.files(), directory = path(name), start] { markSetAside(files, directory, start); });
   const std::string aside = path(kQuarantineDirectory);
   const std::string to = co_await shard.run(Pool::sync, [&files = shard.files(), root = options.path, name, as] {
     return moveToQuarantine(files, root, name, as);
