@@ -169,6 +169,12 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
                           std::ranges::all_of(partition.adding, isInSync) &&
                           std::ranges::count_if(target, isInSync) > std::ssize(partition.adding);
   if (!isReplaced && !std::ranges::all_of(target, isInSync)) return false;
+  // The one replica that the new ones were copied from may be a backup that nobody has noticed.
+  const auto isSource = [&](NodeId node) { return isInSync(node) && !has(partition.adding, node); };
+  if (!partition.adding.empty() && std::ranges::count_if(partition.replicas, isSource) <= 1) {
+    for (const NodeId node : partition.removing)
+      if (!isInSync(node) && judge(node) == MayLead::no) insert(partition.diverged, node);
+  }
   partition.replicas = target;
   partition.adding.clear();
   partition.removing.clear();

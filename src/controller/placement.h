@@ -14,7 +14,7 @@
 // A broker that is down gets a replica where that spreads a partition over the racks, as in Kafka, or where no other
 // can take it. Drained brokers get only what the others cannot take. Both rules give way to min.insync.replicas: so
 // many replicas are on live brokers, if there are enough.
-// A broker with cordoned.log.dirs=* counts as drained. A full broker (max.partitions) gets no more.
+// A broker with cordoned.log.dirs=* or with only full disks counts as drained. One with max.partitions gets no more.
 #pragma once
 #include <map>
 #include <optional>

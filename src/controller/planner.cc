@@ -115,16 +115,15 @@ Result<void> checkValueSize(std::string_view name, std::string_view value) {
                  kConfigValueMax);
 }
 
-// The replicas of one partition, chosen by hand.
-// New partitions avoid the brokers on which no disk can take a write.
+// New partitions avoid the brokers on which every disk refuses producers.
 Placement placementAt(const Now& now, int64_t replicasMax) {
   Placement placement(now.image, replicasMax);
   for (const auto& [id, broker] : now.image.brokers())
-    if (now.vitalsOf(id) != nullptr && now.vitalsOf(id)->shortage == storage::DiskShortage::exhausted)
-      placement.avoid(id);
+    if (now.vitalsOf(id) != nullptr && now.vitalsOf(id)->shortage != storage::DiskShortage::none) placement.avoid(id);
   return placement;
 }
 
+// The replicas of one partition, chosen by hand.
 Result<void> checkReplicas(const Placement& placement, const std::vector<NodeId>& replicas) {
   if (replicas.empty())
     return failure(Error::invalidReplicaAssignment, "The manual partition assignment includes an empty replica list.");

@@ -4,6 +4,9 @@
 #include <set>
 #include <tuple>
 
+#include <fmt/ranges.h>
+
+#include "base/wording.h"
 #include "controller/elections.h"
 #include "controller/impaired_replicas.h"
 #include "controller/partition_invariants.h"
@@ -69,6 +72,52 @@ bool hasChallenger(Now now, const Partition& partition, const TopicIdPartition& 
                          reportOf(*now.logs, node, id, LeaderEpoch(partition.leaderEpoch.value() - 1)) != nullptr;
     return node != partition.leader && mayLead(now.image, node) != MayLead::no && !hasLost && !partition.isAway(node);
   });
+}
+
+// The replicas before the reassignment. The removed ones take the places of the added ones, which gives the former
+// order if the reassignment only replaces replicas.
+std::vector<NodeId> originalReplicas(const Partition& partition) {
+  std::vector<NodeId> original;
+  auto removed = partition.removing.begin();
+  for (const NodeId node : partition.replicas) {
+    if (has(partition.adding, node) && removed != partition.removing.end()) original.push_back(*removed++);
+    if (!has(partition.adding, node) && !has(partition.removing, node)) original.push_back(node);
+  }
+  original.insert(original.end(), removed, partition.removing.end());
+  return original;
+}
+
+bool isVerifiedInSync(const Partition& partition, NodeId node) {
+  return has(partition.isr, node) && !partition.unverified.contains(node);
+}
+
+// The number of in-sync replicas that must be among `staying` if the others go at once.
+size_t copiesNeeded(const Partition& partition, const std::vector<NodeId>& staying, const PartitionRules& rules) {
+  const bool dropsCopy = std::ranges::any_of(candidatesOf(partition), [&](NodeId node) { return !has(staying, node); });
+  return dropsCopy ? std::max(rules.minInSync, std::min<size_t>(2, partition.replicationFactor())) : 1;
+}
+
+size_t copiesAmong(const Partition& partition, const std::vector<NodeId>& nodes) {
+  return static_cast<size_t>(
+      std::ranges::count_if(nodes, [&](NodeId node) { return isVerifiedInSync(partition, node); }));
+}
+
+// A cancelled or replaced reassignment deletes at once the replicas that it has added and that do not stay.
+Result<void> checkCopiesLeft(const Partition& partition, const std::vector<NodeId>& staying,
+                             const PartitionRules& rules) {
+  const size_t left = copiesAmong(partition, staying), needed = copiesNeeded(partition, staying, rules);
+  if (left >= needed) return {};
+  std::vector<NodeId> best = partition.replicas;
+  const std::vector<NodeId> candidates = candidatesOf(partition);
+  std::ranges::stable_sort(best, {}, [&](NodeId node) {
+    return std::tuple(!isVerifiedInSync(partition, node), !has(candidates, node), has(partition.adding, node));
+  });
+  best.resize(partition.replicationFactor());
+  const bool works = copiesAmong(partition, best) >= copiesNeeded(partition, best, rules);
+  return failure(Error::invalidReplicaAssignment, "That would leave {} in sync, and {} needed. {}",
+                 counted(left, "replica"), counted(needed, "is", "are"),
+                 works ? fmt::format("Reassign the partition to {} instead.", fmt::join(best, ","))
+                       : "Wait until more replicas are in sync.");
 }
 
 }  // namespace
@@ -249,18 +298,11 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
   auto cancel = [&](Partition& next, const PartitionRules& rules) -> Result<void> {
     if (next.adding.empty() && next.removing.empty())
       return failure(Error::noReassignmentInProgress, "No partition reassignment is in progress.");
-    // What was added goes again, so what is left must be able to lead.
-    std::vector<NodeId> back, isr;
-    for (NodeId node : next.replicas)
-      if (!has(next.adding, node)) back.push_back(node);
+    const std::vector<NodeId> back = originalReplicas(next);
+    if (auto ok = checkCopiesLeft(next, back, rules); !ok) return ok;
+    std::vector<NodeId> isr;
     for (NodeId node : next.isr)
       if (has(back, node)) isr.push_back(node);
-    auto takesOver = [&](NodeId node) { return has(back, node) && alive(node) != MayLead::no && !next.isAway(node); };
-    auto isVerified = [&](NodeId node) { return !next.unverified.contains(node); };
-    if (std::ranges::none_of(isr, isVerified) &&
-        std::ranges::none_of(next.eligibleLeaders, [&](NodeId node) { return takesOver(node) && isVerified(node); }))
-      return failure(Error::invalidReplicaAssignment,
-                     "The reassignment cannot be cancelled now: none of the original replicas is in sync.");
     next.replicas = back;
     next.adding.clear();
     next.removing.clear();
@@ -270,9 +312,7 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     return {};
   };
   auto reassign = [&](Partition& next, const std::vector<NodeId>& target, const PartitionRules& rules) -> Result<void> {
-    std::vector<NodeId> present;  // without one that is under way
-    for (NodeId node : next.replicas)
-      if (!has(next.adding, node)) present.push_back(node);
+    const std::vector<NodeId> present = originalReplicas(next);
     if (target.empty()) return failure(Error::invalidReplicaAssignment, "The replica list is empty.");
     std::set<NodeId> seen;
     for (NodeId node : target) {
@@ -296,12 +336,10 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
       removing.push_back(node);
       all.push_back(node);
     }
-    // What an earlier reassignment had added and this one does not want goes at once.
+    if (auto ok = checkCopiesLeft(next, all, rules); !ok) return ok;
     std::vector<NodeId> isr;
     for (NodeId node : next.isr)
       if (has(all, node)) isr.push_back(node);
-    if (std::ranges::all_of(isr, [&](NodeId node) { return next.unverified.contains(node); }))
-      return failure(Error::invalidReplicaAssignment, "None of the remaining replicas is in sync.");
     next.replicas = all;
     next.adding = adding;
     next.removing = removing;

@@ -24,7 +24,9 @@ inline storage::Removal removalOf(const metadata::Image& image, NodeId self, con
   const metadata::Partition* partition = image.partition(id);
   if (!wasAssigned && image.keptTopic(id.topic)) return Removal::unproven;  // the lost metadata may have restored it
   if (partition == nullptr) return removalOfDeleted(image, id.topic, wasAssigned && isListed);
-  const bool othersHaveAll = wasAssigned && std::ranges::count(partition->diverged, self) == 0;
+  // Without a leader, nothing shows that any other copy still exists.
+  const bool othersHaveAll =
+      wasAssigned && partition->leader != kNoNode && std::ranges::count(partition->diverged, self) == 0;
   return othersHaveAll ? Removal::reassigned : Removal::unproven;
 }
 

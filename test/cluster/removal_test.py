@@ -177,3 +177,15 @@ def test_a_paused_cleanup_keeps_the_start_of_a_copy():
         assert count(target) == 4
         target.mq("config", "unset", "--all-brokers", "log.cleanup.paused", "--yes")
         assert wait_equal(source, target, "t") == (2, 4)
+
+
+def test_a_replaced_replica_is_set_aside_while_its_partition_has_no_leader():
+    with Quorum(1, brokers=2) as cluster:
+        first, second = cluster[2], cluster[3]
+        place(first, "t", [2, 3])
+        first.mq("produce", "t", input="a\n")
+        assert second.stop() == 0
+        first.mq("reassign", "move", "t:0", "--to", "2", "--wait", "30")
+        assert first.stop() == 0
+        second.start()
+        assert eventually(lambda: any(second.data.glob("quarantine/t-0/*.log")), WITHIN)

@@ -59,7 +59,6 @@ class Options {
 
   bool deletionsLast = has("strict_trim");
   bool anyHolderCounts = has("any_holder");
-  bool cancelsKeepCopies = has("strict_cancel");
   bool ignoresConsumers = has("only_acked");
 
   // Faults of the modelled replicas, which show that each promise can fail.

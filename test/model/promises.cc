@@ -5,9 +5,7 @@
 namespace mq::model {
 namespace {
 
-bool areTooMany(const Losses& losses) {
-  return losses.brokers.size() > losses.tolerated || losses.brokers.size() >= losses.copiesLeft;
-}
+bool areTooMany(const Losses& losses) { return losses.brokers.size() > losses.tolerated; }
 
 // Too many brokers have lost data, one of them without a trace, and no replica that counts has the records.
 bool isExcused(const State& before, const State& state, Set complete) {
@@ -110,7 +108,6 @@ const char* brokenPromise(const State& before, State& state) {
   }
   Losses& losses = state.losses;
   losses.brokers = (losses.brokers & now.replicas) - ((complete & serving & now.isr) - now.unverified);
-  if ((complete & now.isr).size() >= now.minInSync) losses.copiesLeft = kBrokersMax;
   if (losses.brokers.isEmpty()) losses.isUndetectable = false;
   if (serving.has(now.leader)) losses.isrAtOutage = {};
 

@@ -68,10 +68,9 @@ struct Clients {
 
 // What decides whether a loss is excused.
 struct Losses {
-  Set brokers;                       // they have lost data, and have not caught up
-  uint8_t tolerated = kBrokersMax;   // one below the lowest min.insync.replicas so far
-  uint8_t copiesLeft = kBrokersMax;  // by a canceled move, until enough replicas have caught up
-  bool isUndetectable = false;       // one of them by a power loss or a restore
+  Set brokers;                      // they have lost data, and have not caught up
+  uint8_t tolerated = kBrokersMax;  // one below the lowest min.insync.replicas so far
+  bool isUndetectable = false;      // one of them by a power loss or a restore
   bool wasPageCache = false;
   bool isAccepted = false;  // by an unclean election, or by forgetting the last copy
   Set isrAtOutage;          // until a broker leads again

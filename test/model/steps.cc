@@ -388,13 +388,10 @@ void addRequest(StepList& list, std::string text, Request request, auto isAllowe
       std::move(text), isAllowed,
       [=](State& s) {
         const uint32_t image = s.controller.image;
-        const Set inSync = s.metadata().isr;
         if (send(s, request).image == image)
           ++s.left.changes;
         else if (request.kind == Kind::uncleanElection)
           s.losses.isAccepted = true;
-        else if (!(inSync - s.metadata().replicas).isEmpty() && !options.cancelsKeepCopies)
-          s.losses.copiesLeft = static_cast<uint8_t>(s.metadata().candidates().size());
       },
       &Bounds::changes);
 }

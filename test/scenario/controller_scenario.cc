@@ -26,7 +26,7 @@
 //   isr TOPIC-P=1,2,3 [by=ID] [old|future|stale]  proposed by the leader, of the present epochs unless said otherwise
 //   elect [unclean|preview] all|TOPIC-P ...
 //   reassign [same] TOPIC-P=1,2|cancel ...  same: the replication factor may not change
-//   beat ID [slow-disk=TOPIC-P] [full-disk=TOPIC-P] [no-disk]  what the heartbeat says of the broker's disks
+//   beat ID [slow-disk=TOPIC-P] [full-disk=TOPIC-P] [all-full|no-disk]  what the heartbeat says of the broker's disks
 //   withdraw TOPIC-P ID damaged|full  that replica is not to be counted on
 //   withdraw TOPIC-P ID away|forgotten [late]  its disk has failed, or was given up; late: in an earlier epoch
 //   drain                             what drained brokers lead goes to others
@@ -379,6 +379,7 @@ class ControllerWorld {
                                      isFull ? storage::DiskShortage::belowFloor : storage::DiskShortage::none,
                                      {idOf(word.substr(word.find('=') + 1))}});
     }
+    if (has("all-full")) beat.vitals.shortage = storage::DiskShortage::belowFloor;
     if (has("no-disk")) beat.vitals.shortage = storage::DiskShortage::exhausted;
     vitals_[beat.id] = beat.vitals;
     auto plan = planner_.heartbeat(now(), beat);

@@ -3,7 +3,7 @@ scenario_lib = static_library('scenario', 'scenario.cc')
 
 controller_scenario = executable('controller_scenario', 'controller_scenario.cc', link_with: scenario_lib, cpp_args: '-O0',
   dependencies: [unoptimized_pch_dep, controller_dep])
-foreach name : ['stalled', 'topics', 'partitions', 'configs', 'brokers', 'space', 'elections', 'unclean', 'reassignment', 'racks', 'racks_uneven',
+foreach name : ['stalled', 'topics', 'partitions', 'configs', 'brokers', 'space', 'elections', 'unclean', 'reassignment', 'cancels', 'racks', 'racks_uneven',
               'eligible', 'hot', 'unverified', 'safety', 'away', 'impaired', 'drain', 'eligibility', 'comparisons', 'best_log', 'leaderless', 'unsynced']
   test('scenario controller ' + name, controller_scenario, args: files('controller' / name + '.txt'), suite: 'scenario')
 endforeach
