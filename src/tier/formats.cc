@@ -35,7 +35,7 @@ void fieldsOf(auto& io, ViewOf<ObjectEntry> auto& v) {
 void fieldsOf(auto& io, ViewOf<Manifest> auto& v) {
   io(v.folder, v.attempt, v.topicName, v.partitionCount, v.written, v.nextProducerId, v.start, v.compactedEnd);
   io(v.pages, v.objects, v.epochs, v.snapshotFolder, v.snapshotAttempt, v.adopted);
-  if (io.hasLast(v.hiddenEnd != Offset(0))) io(v.hiddenEnd);
+  io.last(v.hiddenEnd);
 }
 
 // Integers have their own width. A list or string is a uint32 count and its items.
@@ -43,8 +43,10 @@ struct FieldWriter {
   ByteWriter out;
 
   void operator()(const auto&... fields) { (write(fields), ...); }
-  // An optional last field. Releases up to 0.9.0 refuse an object that has it.
-  static bool hasLast(bool isSet) { return isSet; }
+  // A last field that is left out if it is 0. Releases up to 0.9.0 refuse an object that has it.
+  void last(Offset field) {
+    if (field != Offset(0)) write(field);
+  }
 
   template <class T>
   void write(const T& field) {
@@ -69,7 +71,11 @@ struct FieldReader {
   ByteReader in;
 
   void operator()(auto&... fields) { (read(fields), ...); }
-  bool hasLast(bool) const { return in.ok() && !in.atEnd(); }
+  void last(Offset& field) {
+    if (!in.ok() || in.atEnd()) return;
+    read(field);
+    if (field <= Offset(0)) in.fail();
+  }
 
   template <class T>
   void read(T& field) {
