@@ -488,7 +488,8 @@ class RemovalRun {
         remedy.name.empty() ? trim(-1) : set(std::string(remedy.name), std::string(remedy.value));
     for (const Instant limit = world.now() + 100s; left() > full / 2 || !co_await offer(-1, 100);) {
       if (world.now() > limit) violated("writes-resume: a follower has {} of its {} bytes left", left(), full);
-      co_await offer(1, 10);
+      // A follower that keeps up with small records holds nothing back, and the segment stays open until it is full.
+      co_await offer(1, !compacts && limit - world.now() < 50s ? kRecordBytes : 10);
     }
     co_await freeing;
     co_await settle();
