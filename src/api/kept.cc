@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/saturating.h"
+#include "base/wording.h"
 #include "controller/changes.h"
 #include "controller/keeping.h"
 
@@ -28,6 +29,8 @@ std::string Kept::restoreCommand() const {
 
 std::optional<Kept> keptRecordsOf(const metadata::Image& image, const metadata::Topic& topic, int64_t windowMs) {
   Kept kept{.name = topic.name, .id = topic.id, .first = WallMs(INT64_MAX), .last = WallMs(0)};
+  const metadata::FormerRetention* former = image.formerRetention(topic.id);
+  WallMs windowBegan(INT64_MAX);
   for (int32_t index = 0; index < topic.partitionCount(); ++index) {
     const metadata::HiddenRef hidden = image.hidden({topic.id, index});
     if (!hidden || !hidden->isKept() || hidden->steps.empty()) continue;
@@ -36,10 +39,12 @@ std::optional<Kept> keptRecordsOf(const metadata::Image& image, const metadata::
       if (hidden->endOf(step) <= hidden->removeBelow) continue;
       kept.first = std::min(kept.first, hidden->steps[step].first);
       kept.last = std::max(kept.last, hidden->steps[step].last);
+      if (former != nullptr && hidden->steps[step].cause == metadata::HidingStep::Cause::retention)
+        windowBegan = former->loweredAt;
     }
   }
   if (kept.partitions == 0) return std::nullopt;
-  kept.expiry = WallMs(saturatingAdd(kept.first.value(), windowMs));
+  kept.expiry = WallMs(saturatingAdd(std::min(kept.first, windowBegan).value(), windowMs));
   return kept;
 }
 
@@ -63,6 +68,12 @@ std::vector<Kept> keptTopicsNamed(const metadata::Image& image, std::string_view
   return named;
 }
 
+std::string olderNamesakesText(const std::vector<Kept>& namesakes) {
+  return fmt::format("{} kept too; the oldest has the id {}.",
+                     counted(namesakes.size() - 1, "older topic of that name is", "older topics of that name are"),
+                     namesakes.front().id);
+}
+
 admin::RestoreWindow restoreWindowOf(const admin::Context& context, const metadata::Topic* topic, bool isTrim) {
   const metadata::Topic unnamed;
   const metadata::Topic& asked = topic != nullptr ? *topic : unnamed;
@@ -77,7 +88,12 @@ admin::RestoreWindow restoreWindowOf(const admin::Context& context, const metada
   for (int32_t index = 0; isTrim && index < asked.partitionCount(); ++index)
     if (const metadata::HiddenRef hidden = context.image().hidden({asked.id, index}); hidden && hidden->isQueue)
       return {.whyNone = asked.name + " is trimmed so often that it counts as a queue"};
-  return {.ms = context.settings().restoreWindowMs};
+  metadata::Retention retention = controller::retentionOf(
+      config::resolveTopic(context.settings().topicDefaults, *context.image().topicConfigs(asked.name)));
+  if (const metadata::FormerRetention* former = context.image().formerRetention(asked.id))
+    retention = longerOf(retention, former->limits);
+  const int64_t windowMs = context.settings().restoreWindowMs;
+  return {.ms = retention.ms < 0 || topic == nullptr ? windowMs : std::clamp<int64_t>(retention.ms, 1, windowMs)};
 }
 
 }  // namespace mq::api

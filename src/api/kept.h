@@ -28,6 +28,10 @@ std::vector<Kept> allKept(const metadata::Image& image, int64_t windowMs);
 // The deleted topics that had this name, oldest first.
 std::vector<Kept> keptTopicsNamed(const metadata::Image& image, std::string_view name, int64_t windowMs);
 
+// A sentence about all but the last of them. A tool that creates a topic again and again leaves the records in the
+// first.
+std::string olderNamesakesText(const std::vector<Kept>& namesakes);
+
 // For a deletion that is about to happen. `topic` is null for a change of the brokers' defaults.
 admin::RestoreWindow restoreWindowOf(const admin::Context& context, const metadata::Topic* topic, bool isTrim = false);
 

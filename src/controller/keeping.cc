@@ -63,6 +63,12 @@ RecordsRestore planRestore(const metadata::Hidden* hidden, WallMs since, Offset 
   return {wanted, available, std::clamp(retainedFrom, available, visibleStart)};
 }
 
+// The cut has ended a step. Otherwise a lower cut came later, and this one belongs to another history.
+bool isCutFromRestore(const metadata::Hidden& hidden, const metadata::CutHidden& cut, Offset start) {
+  return start < cut.from &&
+         (hidden.start == cut.from || std::ranges::count(hidden.steps, cut.from, &metadata::HidingStep::from) > 0);
+}
+
 Result<void> checkNothingKept(const metadata::Image& image) {
   if (!image.keptTopics().empty()) {
     return failure(Error::invalidUpdateVersion,

@@ -37,6 +37,9 @@ struct RecordsRestore {
 RecordsRestore planRestore(const metadata::Hidden* hidden, WallMs since, Offset storedStart, Offset visibleStart,
                            Offset retainedFrom);
 
+// Whether an unclean election has cut off deleted records that a restore to `start` would have brought back.
+bool isCutFromRestore(const metadata::Hidden& hidden, const metadata::CutHidden& cut, Offset start);
+
 // Before cluster.version goes below kClusterVersionRestore, where hidden records would reappear.
 Result<void> checkNothingKept(const metadata::Image& image);
 std::vector<metadata::Record> recordsForgettingHidden(const metadata::Image& image);

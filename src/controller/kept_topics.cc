@@ -55,6 +55,7 @@ class PartitionRestorer {
     for (const auto& [node, other] : copies_) state.leaderEpoch = std::max(state.leaderEpoch, other->lastEpoch);
     state.restoredEpoch = state.leaderEpoch = state.leaderEpoch + 1;
     state.partitionEpoch = former_.partitionEpoch + 1;
+    state.cutHidden = former_.cutHidden;
     state.diverged = former_.diverged;
     for (const NodeId node : former_.replicas)
       if (!isComplete && std::ranges::count(state.diverged, node) == 0) state.diverged.push_back(node);
@@ -156,7 +157,7 @@ class PartitionRestorer {
     if (image_.broker(node) == nullptr) return "has left the cluster";
     if (!reporters_.contains(node)) return "does not answer";
     const KeptCopy* copy = copyOf(node);
-    if (copy == nullptr) return "has no copy";
+    if (copy == nullptr) return "has no copy, unless in quarantine/";
     if (copy->isDamaged) return "has a damaged copy";
     if (!copy->isWhole()) return "has lost a part of its copy";
     return isWholeCandidate(node) ? "may have lost records in a restart" : "was not in sync";

@@ -204,7 +204,8 @@ Plan<Result<void>> Planner::restoreRecords(Now now, const RestoreRecordsRequest&
     next.limitTo(start);
     storeHidden(plan.records, now.image, id, next);
     metadata::Partition partition = *topic->partition(index);
-    std::erase_if(partition.cutHidden, [&](const metadata::CutHidden& cut) { return start < cut.from; });
+    std::erase_if(partition.cutHidden,
+                  [&](const metadata::CutHidden& cut) { return isCutFromRestore(*present, cut, start); });
     ++partition.partitionEpoch;
     plan.records.emplace_back(metadata::PartitionsRecord{topic->id, index, {metadata::recordOf(partition)}, {}});
   }

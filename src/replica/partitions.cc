@@ -276,7 +276,7 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
   auto run = [](Partitions& self, TopicIdPartition id, TopicPartition name) -> Co<void> {
     const storage::RemovalOf ofOthers = [image = self.image_, isContinued = self.peers_.isMetadataContinued](
                                             const TopicIdPartition& other, bool isListed) {
-      return removalOfDeleted(*image, other.topic, isContinued && isListed);
+      return removalOfDeleted(*image, other.topic, isContinued, isListed);
     };
     config::TopicSettings settings = self.settingsOf(name.topic);
     pauseCleanup(settings);  // until the partition knows its role

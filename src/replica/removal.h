@@ -7,10 +7,13 @@
 
 namespace mq::replica {
 
-// For the files of a topic that is not live. The metadata names only the latest deletions. `wasKnown`: its history has
-// the topic, so only a deletion can have removed it.
-inline storage::Removal removalOfDeleted(const metadata::Image& image, const TopicId& topic, bool wasKnown) {
-  if (image.keptTopic(topic)) return storage::Removal::kept;
+// For the files of a topic that is not live; the flags are those of removalOf().
+inline storage::Removal removalOfDeleted(const metadata::Image& image, const TopicId& topic, bool wasAssigned,
+                                         bool isListed) {
+  // Lost metadata may have restored the topic, and a directory that has a new id may lack acknowledged records.
+  if (image.keptTopic(topic)) return wasAssigned ? storage::Removal::kept : storage::Removal::unproven;
+  // The metadata names only the latest deletions. If its history has the topic, only a deletion can have removed it.
+  const bool wasKnown = wasAssigned && isListed;
   const bool hasForgottenSome = image.deletedTopics().size() == metadata::Image::kDeletedTopicsMax;
   const bool isDeleted = image.wasDeleted(topic) || (wasKnown && hasForgottenSome && image.topic(topic) == nullptr);
   return isDeleted ? storage::Removal::topicDeleted : storage::Removal::unproven;
@@ -22,8 +25,7 @@ inline storage::Removal removalOf(const metadata::Image& image, NodeId self, con
                                   bool wasAssigned, bool isListed = true) {
   using storage::Removal;
   const metadata::Partition* partition = image.partition(id);
-  if (!wasAssigned && image.keptTopic(id.topic)) return Removal::unproven;  // the lost metadata may have restored it
-  if (partition == nullptr) return removalOfDeleted(image, id.topic, wasAssigned && isListed);
+  if (partition == nullptr) return removalOfDeleted(image, id.topic, wasAssigned, isListed);
   // Without a leader, nothing shows that any other copy still exists.
   const bool othersHaveAll =
       wasAssigned && partition->leader != kNoNode && std::ranges::count(partition->diverged, self) == 0;

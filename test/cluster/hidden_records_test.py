@@ -98,8 +98,8 @@ def test_a_restore_names_a_trim_that_no_controller_saw_although_the_leader_crash
         assert "offsets 0 to 49 are gone" in refused_restore(node, "t")
 
 
-@pytest.mark.parametrize("leads_again", [False, True])
-def test_hidden_records_that_an_unclean_election_cuts_off_stay_deleted(leads_again):
+@pytest.mark.parametrize("ending", ["follows", "leads", "leads after a restore"])
+def test_hidden_records_that_an_unclean_election_cuts_off_stay_deleted(ending):
     with Quorum(1, *settings(shards=1), brokers=2) as cluster:
         first, second = cluster[2], cluster[3]
         place(first, "t", [2, 3], min_insync_replicas=1, unclean_leader_election_enable="true", **dict(LOCAL, internal_segment_bytes=2048))
@@ -111,7 +111,11 @@ def test_hidden_records_that_an_unclean_election_cuts_off_stay_deleted(leads_aga
         assert first.stop() == 0
         fill(second.start(), "t", 10, 15)
         trim(second, "t", 11)  # by then the controller knows where the log was cut
-        if leads_again:
+        assert "cut off the deleted records from offset 10 on" in refused_restore(second, "t")
+        if ending == "leads after a restore":
+            second.mq("topic", "delete", "t", "--yes")
+            second.mq("topic", "restore", "t")
+        if ending != "follows":
             assert second.stop() == 0
             wait_for_starts(first.start(), "t", [80])
             assert offsets(first, "t") == list(range(80, 100))

@@ -85,8 +85,10 @@ std::string_view whyRemoved(const metadata::Hidden& hidden, Offset available) {
   return "they were not kept";
 }
 
-RestoredRow plannedRow(int32_t index, const metadata::Hidden* hidden, WallMs since,
+RestoredRow plannedRow(const metadata::Image& image, const TopicIdPartition& id, WallMs since,
                        const Result<LeaderStarts>& starts) {
+  const int32_t index = id.partition;
+  const metadata::Hidden* hidden = image.hidden(id).get();
   if (!starts) return {.partition = index, .missing = "no leader reported its records: " + messageOf(starts.failure())};
   const controller::RecordsRestore plan =
       controller::planRestore(hidden, since, starts->stored, starts->visible, starts->retained);
@@ -96,6 +98,12 @@ RestoredRow plannedRow(int32_t index, const metadata::Hidden* hidden, WallMs sin
   else if (plan.wanted < plan.available)
     losses.push_back(fmt::format("the offsets {} to {} are gone, because {}", plan.wanted, plan.available - 1,
                                  whyRemoved(*hidden, plan.available)));
+  if (hidden != nullptr) {
+    const std::vector<metadata::CutHidden>& cuts = image.partition(id)->cutHidden;
+    const auto isLost = [&](const auto& cut) { return controller::isCutFromRestore(*hidden, cut, plan.wanted); };
+    if (const auto cut = std::ranges::find_if(cuts, isLost); cut != cuts.end())
+      losses.push_back(fmt::format("an unclean election has cut off the deleted records from offset {} on", cut->from));
+  }
   if (plan.available < plan.start)
     losses.push_back(
         fmt::format("the topic's settings would delete the offsets {} to {} again, so raise its retention "
@@ -146,7 +154,7 @@ Co<Result<RestoredRows>> planRecordsRestore(Call& call, metadata::TopicRef topic
   const metadata::ImageRef image = call.context.feed().image();
   RestoredRows rows;
   for (const int32_t index : indexes) {
-    RestoredRow row = plannedRow(index, image->hidden({topic->id, index}).get(), since, starts[index]);
+    RestoredRow row = plannedRow(*image, {topic->id, index}, since, starts[index]);
     if (row.moves() || lacksRecords(row)) rows.push_back(std::move(row));
   }
   co_await checkHiddenObjects(call, image, topic->id, rows);
@@ -212,6 +220,7 @@ Failure nothingToRestore(const KeptSelection& selected, const std::string& whyUn
                   whyUnknown.empty() ? "What ordinary retention or compaction deletes is gone." : whyUnknown);
   if (!selected.topics.empty())
     text += fmt::format(" A deleted topic of that name is kept, with the id {}.", selected.topics.back().id);
+  if (selected.topics.size() > 1) text += ' ' + olderNamesakesText(selected.topics);
   return {Error::resourceNotFound, std::move(text)};
 }
 
