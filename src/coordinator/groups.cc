@@ -442,7 +442,6 @@ void Groups::deleteGroup(const std::string& id, Answer<Left> answer, Effects& ef
   for (const auto& [of, name, partition] : pending_.placesOf(id))
     if (group->offsets.find(name, partition) == nullptr)
       effects.records.push_back(offsetTombstone({id, name, partition}));
-  deleteKept(id, effects);
   if (group->consumer) {
     group->consumer->forget(effects.records);
   } else if (group->classic->isRecorded()) {

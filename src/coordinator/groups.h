@@ -231,7 +231,6 @@ class Groups final : public StateMachine {
   bool isDoubtful(const Group& group, const TopicId& topic) const;
   void deleteDoubtfulPending(const std::string& id, const Group& group, Effects& effects) const;
   void sweepKept(const std::string& id, const Now& now, Effects& effects);
-  void deleteKept(const std::string& id, Effects& effects) const;
   // While one of these holds, the client must wait for the sweep.
   bool awaitsRestoredOffsets(const std::string& id, const metadata::Image& image) const;
   bool wouldReplaceKept(const CommittedOffsets& stored, const std::string& name, const TopicId& topic,

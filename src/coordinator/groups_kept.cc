@@ -134,12 +134,6 @@ void Groups::sweepKept(const std::string& id, const Now& now, Effects& effects) 
   }
 }
 
-void Groups::deleteKept(const std::string& id, Effects& effects) const {
-  if (!kept_.contains(id)) return;
-  for (const auto& [name, topic] : kept_.at(id).offsets.topics())
-    for (const auto& entry : topic.entries) effects.records.push_back(offsetTombstone({id, name, entry.partition}));
-}
-
 bool Groups::hasKeptOffsets(const std::string& id, const metadata::Image& image) const {
   if (kept_.contains(id)) return true;
   const auto isKept = [&image](const auto& row) { return image.keptTopic(row.second.id) != nullptr; };

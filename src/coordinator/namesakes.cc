@@ -31,7 +31,10 @@ void Namesakes::addLoaded(const metadata::Image& image, const std::string& name,
   if (!deletions_.try_emplace(topic, Deletion{.offset = image.offset(), .confirmed = {}}).second) return;
   formerOwners_[name] = topic;
   if (const metadata::TopicRef live = image.topic(name)) noteOwner(*live);
-  for (const auto& [id, kept] : image.keptTopics()) noteOwner(*kept->topic);
+  // A namesake that was deleted before this topic was created has none of its commits.
+  const metadata::KeptTopicRef own = image.keptTopic(topic);
+  for (const auto& [id, kept] : image.keptTopics())
+    if (!own || kept->deleted > own->topic->created) noteOwner(*kept->topic);
 }
 
 void Namesakes::confirm(const MetadataConfirmation& confirmation, const metadata::Image& image) {

@@ -2,7 +2,7 @@
 //
 // Most commits name their topic. A coordinator whose metadata is behind takes a commit for a later topic of that name
 // for one of the deleted topic. So a commit is certain only if the controller confirms afterwards that the name has not
-// been used again. No clocks of different nodes are compared.
+// been used again.
 #pragma once
 #include <map>
 #include <string>
