@@ -102,7 +102,8 @@ Reply answerErasure(Call& call) {
     if (!one.status)
       unknown.push_back(
           fmt::format("the replica {}:{} on broker {} is offline", live->name, one.id.partition, call.context.node()));
-    else if (one.status->storedStart < std::min(image->hidden(one.id)->removeBelow, one.status->visibleStart))
+    else if (one.status->isRemoving ||
+             one.status->storedStart < std::min(image->hidden(one.id)->removeBelow, one.status->visibleStart))
       isBusy = true;
   }
   for (const storage::DiskStatus& disk : call.context.disks().status())

@@ -119,8 +119,14 @@ class KeptSpace {
     for (uint32_t i = 0; i < node_.partitions.size() && !image->allHidden().empty(); ++i) {
       const std::vector<replica::HiddenSegment> segments =
           co_await node_.first.call(i, [partitions = node_.partitions[i]] { return partitions->hiddenSegments(); });
-      for (const replica::HiddenSegment& segment : segments)
-        all.push_back({true, segment.hiddenAt, segment.id, segment.end, segment.disk, segment.bytes});
+      for (const replica::HiddenSegment& segment : segments) {
+        metadata::KeptTopic asDeleted;
+        asDeleted.topic = image->topic(segment.id.topic);
+        asDeleted.deleted = segment.hiddenAt;
+        if (asDeleted.topic)
+          all.push_back(
+              {!asDeleted.isShortLived(), segment.hiddenAt, segment.id, segment.end, segment.disk, segment.bytes});
+      }
     }
     for (const storage::KeptLogInfo& log : node_.disks->keptLogs()) {
       const auto topic = image->keptTopic(log.id.topic);

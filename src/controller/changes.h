@@ -37,7 +37,8 @@ std::string summaryOfValues(std::string_view lead, std::span<const Change::Value
 
 // A value of the deletion of a topic that is kept. It tells a restored topic from a later one of that name.
 inline constexpr std::string_view kKeptIdValue = "id";
-inline constexpr std::string_view kWhileKeptNote = "The restore works while 'mq topic list --deleted' shows the topic.";
+inline constexpr std::string_view kWhileKeptNote =
+    "A restore is possible only while 'mq topic list --deleted' shows the topic.";
 std::string topicRestoreCommand(std::string_view topic, const TopicId& id);
 // `flags` begin with a blank.
 std::string recordsRestoreCommand(std::string_view topic, WallMs since, std::string_view flags = "");

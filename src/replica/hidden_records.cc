@@ -168,6 +168,11 @@ HiddenStatus HiddenRecords::status() const {
       .localBytes = localBytes(),
       .tieredBytes = bytesOfPart(static_cast<uint64_t>(head.bytes), {head.start, head.end}, {stored, end()}),
       .hasUnreported = reportableEnd() > committedEnd() && !(record_ && record_->isQueue)};
+  const auto isRemoved = [stored](const storage::SegmentInfo& segment) {
+    return segment.bytes > 0 && segment.end <= stored;
+  };
+  status.isRemoving = replica_.log_ != nullptr && (std::ranges::any_of(replica_.segments(), isRemoved) ||
+                                                   storage::isUnlinkingSegments(*replica_.log_));
   if (!leads() || !replica_.settings_.cleanup.deletes || stored >= status.visibleStart) return status;
   storage::Log& log = *replica_.log_;
   if (!replica_.settings_.retentionPolicy.empty()) {

@@ -22,6 +22,7 @@ struct HiddenStatus {
   Offset retainedFrom;  // of a leader: the present retention would delete the records below it again after a restore
   uint64_t localBytes = 0, tieredBytes = 0;  // of the hidden records; estimated where a segment also has others
   bool hasUnreported = false;  // of a leader: visible records were removed, and the metadata does not show that yet
+  bool isRemoving = false;     // files that have only removed records still exist
 };
 
 // A local segment that has only hidden records.

@@ -284,6 +284,8 @@ std::vector<SegmentInfo> LogStart::committedSegments() {
 
 std::vector<SegmentInfo> committedSegmentsOf(Log& log) { return log.parts().start.committedSegments(); }
 
+bool isUnlinkingSegments(Log& log) { return log.parts().home->unlinking > 0; }
+
 void LogStart::enforceRetention() {
   if (log_.unusable() || !log_.locks.admits(LogOp::append) || log_.segments.empty()) return;
   sealIfDeleted();

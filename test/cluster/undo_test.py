@@ -279,7 +279,7 @@ def test_an_erasure_is_final_and_a_restore_names_the_loss():
         node.mq("topic", "erase-deleted", "t", "--dry-run")
         assert has_bytes(node.data, value(0))
         assert [row["kind"] for row in rows(node, "topic", "erase-deleted", "t", "--yes")] == ["records"]
-        assert eventually(lambda: not has_bytes(node.data, value(0)), WITHIN) and kept(node) == []
+        assert not has_bytes(node.data, value(0)) and kept(node) == []
         assert "were erased" in refusal(node, CONFLICT, "topic", "restore", "t", "--since", "-10m", "--partial")
 
         trim(node, "t", 80)
@@ -395,3 +395,16 @@ def test_thousands_of_deleted_topics_do_not_displace_an_old_one():
         assert eventually(lambda: sum(row["partitions"] for row in node.api.items("/deleted", limit=400)) <= 10_000, WITHIN)
         restore(node, "old")
         assert_reads(node, "old")
+
+
+def test_prompts_name_a_short_retention_a_shorter_window_and_older_namesakes():
+    with api_node(*FAST) as node:
+        node.mq("topic", "create", "short", "-c", "retention.ms=10m")
+        assert node.api.get("/restore-window", topic="short")["restorable_ms"] == 600_000
+        for _ in range(3):
+            node.mq("topic", "create", "t")
+            node.mq("topic", "delete", "t", "--yes")
+        oldest = node.api.items("/deleted")[0]["id"]
+        assert f"the oldest has the id {oldest}" in node.mq("explain", "topic", "t", check=False).stderr
+        window = lambda value: node.mq("config", "set", "--all-brokers", f"log.restore.window.ms={value}", "--dry-run").stderr
+        assert "erase all deleted" in window(0) and "more than 1 h" in window("1h") and "erase" not in window("48h")

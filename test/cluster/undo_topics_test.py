@@ -1,12 +1,17 @@
 """Deleted topics: their groups' offsets, their producers and readers after a restore, and what keeping them costs."""
+import os
 import time
 
 from support.api_users import cluster_with_users, connect
-from support.disks import Disks
+from support.disk_clusters import SMALL
+from support.disks import Disks, disk_node
+from support.journal import need_a_disk
+from support.moved_clock import MovedClock
 from support.node import Node
 from support.quorum import Quorum
 from support.records import batch
 from support.tiered import WITHIN, DirectoryStore, Reader, rows, send, settings, wait_tiered
+from support.traffic import place
 from support.transactional import Producer, committed_offset, settled, visible
 from support.wire import eventually
 
@@ -135,3 +140,67 @@ def test_kept_topics_leave_inodes_for_live_ones():
                 node.mq("produce", f"ci-{run}", "-K", "=", input="".join(f"{n}=v\n" for n in range(20)))
                 assert client.delete_topic(f"ci-{run}") == 0
         assert eventually(lambda: events(node, "kept-evicted"), WITHIN)
+
+
+def test_emptied_test_topics_go_before_an_accident():
+    with disk_node(1, *SMALL, size="48m", faults=False, start=False) as node:
+        clock = MovedClock(node)
+
+        def write(topic, blocks):
+            node.mq("topic", "create", topic, "-c", "segment.bytes=2M", "-c", "compression.type=producer")
+            for _ in range(blocks):
+                send(node, topic, batch([os.urandom(500_000)], int(time.time() * 1000)))
+
+        node.start()
+        write("real", 12)
+        clock.advance(120)
+        node.mq("topic", "delete", "real", "--yes")
+        for run in range(8):
+            write(f"ci-{run}", 10)
+            node.mq("topic", "empty", f"ci-{run}", "--yes")
+            assert eventually(lambda: rows(node, "disk", "list")[0]["free"] > 12_000_000, WITHIN)
+        assert events(node, "kept-evicted")
+        node.mq("topic", "restore", "real")
+
+
+def test_an_earlier_namesake_and_a_deleted_group_cost_no_offset():
+    with Quorum(1, *FAST, *settings(offsets_topic_replication_factor=1), brokers=2) as cluster:
+        place(cluster[2], "other", [2])
+        cluster[2].mq("group", "seek", "g", "other=0")
+        coordinator = cluster.leader("__consumer_offsets")
+        node_id = 3 if coordinator is cluster[2] else 2
+        node = cluster[node_id]
+        place(node, "t", [node_id])
+        node.mq("topic", "delete", "t", "--yes")
+        place(node, "t", [node_id])
+        node.mq("produce", "t", input="a\nb\n")
+        node.mq("group", "seek", "g", "t=1")
+        assert coordinator.stop() == 0
+        node.mq("topic", "delete", "t", "--yes")
+        coordinator.start()
+        assert eventually(lambda: "offsets-expired" in coordinator.log(), WITHIN)
+        node.mq("group", "delete", "g", "--yes")
+        node.mq("topic", "restore", "t", "--id=" + rows(node, "topic", "list", "--deleted")[-1]["id"])
+        assert eventually(lambda: committed_offset(coordinator, "g", "t") == 1, WITHIN)
+
+
+def test_a_copy_from_before_a_damaged_journal_does_not_pass_for_complete():
+    need_a_disk()
+    with Quorum(1, *FAST, brokers=2) as cluster:
+        holder, node = cluster[2], cluster[3]
+        place(holder, "t", [2])
+
+        def has_journal():
+            holder.mq("produce", "t", input="more\n")
+            return "journal.id" in (holder.data / "mq-directory").read_text()
+
+        assert eventually(has_journal, WITHIN)
+        holder.kill()
+        (holder.data / "journal" / "head").write_text("damaged")
+        node.mq("topic", "delete", "t", "--yes")
+        with Reader(node) as client:
+            wanted = dict(name="t", numPartitions=-1, replicationFactor=-1, assignments=[dict(partitionIndex=0, brokerIds=[3, 2])])
+            assert client.call("CreateTopics", 2, topics=[wanted], timeoutMs=30_000).topics[0].errorCode == 0
+        holder.start()
+        cluster.wait_in_sync("t", WITHIN, replicas=2)
+        assert "broker 2 has no copy, unless in quarantine/" in refusal(node, "t", "--as", "back")

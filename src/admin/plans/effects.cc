@@ -13,6 +13,7 @@ namespace mq::admin {
 namespace {
 
 constexpr std::string_view kUncleanElections = "unclean.leader.election.enable";
+constexpr std::string_view kRestoreWindowSetting = "log.restore.window.ms";
 
 // Settings of brokers that are no default of a topic setting.
 struct BrokerSwitch {
@@ -70,6 +71,7 @@ class EffectFinder {
       findDeletions();
       findCompactions();
       findOtherLosses();
+      findErasures();
     }
     findReorderedKeys();
     findGroupMoves();
@@ -170,6 +172,22 @@ class EffectFinder {
     }
   }
 
+  void findErasures() {
+    if (!isOfBrokers_ || !change_.settings.contains(std::string(kRestoreWindowSetting))) return;
+    const config::Setting& row = *config::find(config::brokerTable(), kRestoreWindowSetting);
+    const auto windowOf = [&row](const std::optional<std::string>& value) {
+      config::BrokerSettings settings;
+      if (value) (void)config::assign(row, *value, &settings);  // the brokers refuse an invalid value
+      return static_cast<uint64_t>(settings.restoreWindowMs);
+    };
+    const uint64_t after = windowOf(valueAfter(row.name));
+    if (after >= windowOf(knownValue(change_.before.values, row.name))) return;
+    effects_.push_back({Kind::deletesRecords,
+                        fmt::format("with the new {}, the brokers will erase {}", row.name,
+                                    after == 0 ? "all deleted topics and records"
+                                               : "what was deleted more than " + humanDuration(after) + " ago")});
+  }
+
   void findReorderedKeys() {
     if (change_.partitionsBefore == 0 || change_.partitions <= change_.partitionsBefore) return;
     effects_.push_back({Kind::reordersKeys,
@@ -245,7 +263,9 @@ std::vector<Effect> effectsOfDeletion(std::string_view topic) {
 
 std::string RestoreWindow::toString() const {
   if (ms < 0) return "it is unknown whether that can be undone";
-  if (ms > 0) return "'mq topic restore' can undo that for up to " + humanDuration(static_cast<uint64_t>(ms));
+  if (ms > 0)
+    return fmt::format("'mq topic restore' can undo that for up to {}, while the disks have room",
+                       humanDuration(static_cast<uint64_t>(ms)));
   return "that cannot be undone" + (whyNone.empty() ? "" : ", because " + whyNone);
 }
 
@@ -267,6 +287,7 @@ std::vector<std::string> guardedSettings(bool isOfBrokers) {
   for (const config::Setting* row : guardedRows(isOfBrokers)) names.emplace_back(row->name);
   for (const BrokerSwitch& row : kBrokerSwitches)
     if (isOfBrokers) names.emplace_back(row.name);
+  if (isOfBrokers) names.emplace_back(kRestoreWindowSetting);
   return names;
 }
 

@@ -32,16 +32,19 @@ Co<void> explainKept(Call& call, TopicScope scope, Explanation& into) {
   const int64_t windowMs = call.context.settings().restoreWindowMs;
   const WallMs now = call.context.shard().wallNow();
   if (const auto records = keptRecordsOf(image, *topic, windowMs)) into.findings.push_back(keptFinding(*records, now));
-  if (const auto namesakes = keptTopicsNamed(image, scope.topic, windowMs); !namesakes.empty())
+  if (const auto namesakes = keptTopicsNamed(image, scope.topic, windowMs); !namesakes.empty()) {
     into.findings.push_back(keptFinding(namesakes.back(), now));
+    if (namesakes.size() > 1) into.findings.back().evidence.push_back(olderNamesakesText(namesakes));
+  }
 }
 
 Failure withRestoreCommand(Call& call, const std::string& topic, Failure missing) {
   if (!isAllowedOnCluster(call, admin::Operation::alter)) return missing;
   const auto kept = keptTopicsNamed(call.context.image(), topic, call.context.settings().restoreWindowMs);
-  if (!kept.empty())
-    missing.message += fmt::format("{} It can be restored: {}", missing.message.ends_with('.') ? "" : ".",
-                                   kept.back().restoreCommand());
+  if (kept.empty()) return missing;
+  if (!missing.message.ends_with('.')) missing.message += '.';
+  if (kept.size() > 1) missing.message += ' ' + olderNamesakesText(kept);
+  missing.message += " While the brokers have its records, this restores it: " + kept.back().restoreCommand();
   return missing;
 }
 

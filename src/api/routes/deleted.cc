@@ -66,7 +66,8 @@ Reply getRestoreWindow(Call& call) {
   for (const Json& name : call.at("topic")) {
     const auto topic = describableTopic(call, name.get_ref<const std::string&>());
     if (!topic) co_return topic.failure();
-    if (window.ms > 0) window = restoreWindowOf(call.context, topic->get(), call.flag("trim"));
+    admin::RestoreWindow own = restoreWindowOf(call.context, topic->get(), call.flag("trim"));
+    if (own.ms < window.ms) window = std::move(own);
   }
   if (call.at("topic").empty())
     if (auto allowed = authorizeOnCluster(call, admin::Operation::describeConfigs); !allowed)

@@ -52,7 +52,11 @@ Co<std::vector<DiskWatch::Row>> DiskWatch::measure(std::map<std::string, uint64_
     layout = co_await admin::readDiskLayout(context_);
     layout.disks = admin::disksThatCanFill(context_.disks());
   }
-  const auto spaces = watchedSpaces(layout, {{sampler_.diskSpace()}, {kHomeDisk}, std::move(bytesByTopic)});
+  auto spaces = watchedSpaces(layout, {{sampler_.diskSpace()}, {kHomeDisk}, std::move(bytesByTopic)});
+  // Deleted topics give way before the disk fills.
+  for (const storage::DiskStatus& disk : context_.disks().status())
+    for (WatchedSpace& watched : spaces)
+      if (watched.disks.contains(disk.index)) watched.scope.space.available += disk.keptBytes;
   std::optional<std::vector<admin::DiskMove>> plan;
   std::vector<Row> rows;
   for (const WatchedSpace& watched : spaces) {
