@@ -241,7 +241,7 @@ constexpr Setting kLog[] = {
      .min = 0,
      .change = Change::live,
      .deletes = Deletes::withAnyPolicy,
-     .doc = "How long deleted topics and records are kept for mq topic restore. 0 keeps nothing, and erases what is "
+     .doc = "How long deleted topics and records are kept for a restore. 0 keeps nothing, and erases what is "
             "kept. Give all nodes the same value, because that of the active controller applies."},
     {.name = "log.restore.disk.percent",
      .field = &kField<&B::restoreDiskPercent>,

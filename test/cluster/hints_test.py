@@ -499,6 +499,37 @@ def test_an_adoption_beside_the_old_cluster():
         claim_as_health_says(new, "has run after")
 
 
+def test_deleted_topics_and_records():
+    with Node() as node, Reader(node.address) as sh:
+        def erase_as_the_downgrade_says():
+            pasted.append(sh.run(f"mq cluster finalize cluster.version=5 --downgrade --yes -b {node.address}", 1)[1])
+            node.mq(*re.search(r"Run mq ([^,]+),", pasted[-1])[1].split(), "--yes")
+
+        node.mq("produce", "t", "--create", input="a\nb\n")
+        sh.follow("mq topic restore t", 2)
+        sh.follow(f"mq topic restore none -b {node.address}", 5)
+        pasted.append(node.mq("topic", "alter", "t", "-c", "retention.ms=1d").stderr)
+        node.mq("topic", "empty", "t", "--yes")
+        sh.paste(node.mq("topic", "restore", "t", "--since", "-1h").stderr)
+        node.mq("topic", "empty", "t", "--yes")
+        erase_as_the_downgrade_says()
+        node.mq("topic", "delete", "t", "--yes")
+        pasted.append(node.mq("cluster", "events", "--kind", "topic-deleted", "-J").stdout)
+        node.mq(*re.search(r"while 'mq ([^']+)'", pasted[-1])[1].split())
+        erase_as_the_downgrade_says()
+
+
+def test_an_adoption_of_objects_that_a_deleted_topic_still_has():
+    with Store() as store, Node(*store.arguments) as old, Node(*store.arguments) as new:
+        tiered_topic(old, store)
+        old.stop()
+        adopt = ("tier", "restore", "t", "--adopt", "--keep-all", "--yes")
+        new.mq(*adopt)
+        new.mq("topic", "delete", "t", "--yes")
+        pasted.append(new.mq(*adopt, check=False).stderr)
+        new.mq(*re.search(r"until: mq ([^)]+)", pasted[-1])[1].split(), "--yes")
+
+
 def test_a_compacted_topic_without_a_lost_object_is_not_trimmed():
     http = f"127.0.0.1:{free_port()}"
     with Store() as store, Node(*store.arguments, "--http-listen", http, "--set", "http.api.enable=true") as node, Reader() as sh:

@@ -10,8 +10,9 @@ namespace {
 
 Finding keptFinding(const Kept& kept, WallMs now) {
   const std::string ago = monitor::spanText(now - kept.last);
-  Finding finding{.cause = kept.isTopic ? "topic-restorable" : "records-restorable", .next = kept.restoreCommand()};
+  Finding finding{.cause = "records-restorable", .next = kept.restoreCommand()};
   if (kept.isTopic) {
+    finding.cause = "topic-restorable";
     finding.summary = fmt::format("An earlier topic {} was deleted {} ago, and can be restored.", kept.name, ago);
     finding.evidence.emplace_back("Its name is in use, so add --as with another name.");
   } else {

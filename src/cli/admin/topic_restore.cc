@@ -97,8 +97,8 @@ void warnOfRestore(const OutputJson& result) {
           producer.get<int64_t>()));
   }
   for (const std::string& group : result.value("groups_without_offsets", std::vector<std::string>()))
-    lines.push_back(fmt::format(
-        "the offsets of group {} were not kept; see: mq cluster events --kind kept-offsets-lost", quoteShort(group)));
+    lines.push_back(fmt::format("the offsets of group {} were not kept; its event kept-offsets-lost has the first ones",
+                                quoteShort(group)));
   for (const std::string& line : lines | std::views::take(kRestoreNotesMax)) printNote("warning: {}", line);
   if (lines.size() > kRestoreNotesMax) printNote("warning: and {} more; -J lists all", lines.size() - kRestoreNotesMax);
 }
