@@ -149,6 +149,7 @@ class PartitionRestorer {
     if (best != nullptr && best->start > best->formerStart)
       text += fmt::format(", and so are offsets {} to {}", best->formerStart, best->start - 1);
     std::vector<std::string> reasons;
+    reasons.reserve(former_.replicas.size());
     for (const NodeId node : former_.replicas) reasons.push_back(fmt::format("broker {} {}", node, stateOf(node)));
     return fmt::format("{} ({})", text, fmt::join(reasons, ", "));
   }

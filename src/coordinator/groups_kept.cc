@@ -83,6 +83,7 @@ bool Groups::hasRoomToKeep(const TopicId& topic, const metadata::Image& image) c
 void Groups::reportLostOffsets(const std::string& id, const std::string& name, const CommittedOffsets::Topic& topic,
                                std::string_view why, const Now& now, Effects& effects) const {
   std::vector<controller::Change::Value> offsets;
+  offsets.reserve(topic.entries.size());
   for (const CommittedOffsets::Entry& entry : topic.entries)
     offsets.push_back({fmt::format("{}:{}", name, entry.partition), fmt::to_string(entry.offset.value()), {}});
   const std::string summary = controller::summaryOfValues(

@@ -421,6 +421,7 @@ class KeptTopicRun {
 
   Co<void> live(Shard& shard) {
     std::vector<Address> addresses;
+    addresses.reserve(fleet_.brokers.size());
     for (const auto& each : fleet_.brokers) addresses.push_back({each->node.host(), 9092});
     ClusterClient client(shard, addresses);
     TwinTables reader(shard, client, random_.fork());
