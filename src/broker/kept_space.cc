@@ -79,7 +79,7 @@ class KeptSpace {
         std::vector<KeptBytes> oldest = co_await gather(*disk, std::nullopt);
         // Other programs may be using the inodes, so a real accident stays until they are nearly used up.
         if (disk->usage.inodePercent < storage::kKeptInodePercentMax)
-          std::erase_if(oldest, [](const KeptBytes& kept) { return kept.isLongLived; });
+          std::erase_if(oldest, [](const KeptBytes& kept) { return kept.isLongLived || kept.hiddenEnd; });
         oldest.resize((oldest.size() + 1) / 2);
         co_await evictOldest(std::move(oldest), UINT64_MAX, 0);
       }

@@ -94,7 +94,6 @@ struct State {
   Clients clients;
   Losses losses;
   bool isOver = false;  // a loss was excused, so nothing is promised any more
-  std::array<uint8_t, 3> padding = {};
 
   const Metadata& metadata() const { return metadataOf(controller.image); }
   bool isInformed(Node node) const { return (running - delayed).has(node); }
