@@ -108,16 +108,18 @@ Result<void> checkCopiesLeft(const Partition& partition, const std::vector<NodeI
   const size_t left = copiesAmong(partition, staying), needed = copiesNeeded(partition, staying, rules);
   if (left >= needed) return {};
   std::vector<NodeId> best = partition.replicas;
-  const std::vector<NodeId> candidates = candidatesOf(partition);
   std::ranges::stable_sort(best, {}, [&](NodeId node) {
-    return std::tuple(!isVerifiedInSync(partition, node), !has(candidates, node), has(partition.adding, node));
+    return std::tuple(!isVerifiedInSync(partition, node), has(partition.adding, node));
   });
   best.resize(partition.replicationFactor());
-  const bool works = copiesAmong(partition, best) >= copiesNeeded(partition, best, rules);
-  return failure(Error::invalidReplicaAssignment, "That would leave {} in sync, and {} needed. {}",
-                 counted(left, "replica"), counted(needed, "is", "are"),
-                 works ? fmt::format("Reassign the partition to {} instead.", fmt::join(best, ","))
-                       : "Wait until more replicas are in sync.");
+  std::string advice = "Wait until more replicas are in sync";
+  if (copiesAmong(partition, best) >= needed)
+    advice = fmt::format("Reassign the partition to {} instead", fmt::join(best, ","));
+  else if (copiesAmong(partition, best) > 0)
+    advice += fmt::format(", or first reassign the partition to {} and a running broker",
+                          fmt::join(candidatesOf(partition), ","));
+  return failure(Error::invalidReplicaAssignment, "That would leave {} in sync, and {} needed. {}.",
+                 counted(left, "replica"), counted(needed, "is", "are"), advice);
 }
 
 }  // namespace

@@ -329,8 +329,9 @@ std::vector<Command> reassignCommands() {
        .run = runStatus},
       {.path = "reassign cancel",
        .summary = "Cancel reassignments and restore the previous replicas",
-       .details = "The new replicas are deleted at once, also those that are in sync. If previous replicas are out of "
-                  "sync, recent records may then have a single copy until those have caught up.",
+       .details =
+           "The new replicas are deleted at once, also those that are in sync. The controller refuses a partition "
+           "that would keep too few in-sync replicas, which a dry run does not show.",
        .positionals = partitions,
        .flags = withBrokerFlags({{.name = "all", .help = "cancel all reassignments in progress"}, kDryRun}),
        .examples = {{"mq reassign cancel --all", "cancel every reassignment"}},
