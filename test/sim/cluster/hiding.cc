@@ -288,14 +288,16 @@ class HidingRun {
     if (moment.start >= start_) co_return;
     const std::string since = fmt::format(R"(,"since_ms":{})", moment.time.value());
     const Result<void> restored = co_await callRoute("deleted.restore", since);
-    if (moment.start < gone_) {
-      if (restored) violated("loss-named: a restore to {} succeeds without the offsets below {}", moment.start, gone_);
+    const bool missesCut = cuts_.upper_bound(moment.start) != cuts_.end();
+    if (moment.start < gone_ || missesCut) {
+      if (restored) violated("loss-named: a restore to {} succeeds, although records are gone", moment.start);
       ++marks["restore-refused"];
       const Result<void> partial = co_await callRoute("deleted.restore", since + R"(,"partial":true)");
       if (partial.has_value() != (gone_ < start_))
         violated("erased-gone: the offsets [{}, {}) are kept, and a partial restore says: {}", gone_, start_,
                  partial ? "done" : partial.failure().message);
-      start_ = std::min(start_, gone_);
+      start_ = std::min(start_, std::max(gone_, moment.start));
+      cuts_.erase(cuts_.upper_bound(start_), cuts_.end());
       std::erase_if(moments_, [this](const Moment& later) { return later.start >= start_; });
       co_return co_await checkRecords("erased-gone");
     }
@@ -375,6 +377,7 @@ class HidingRun {
     co_await makeLeader(winner, true);
     writer_->loseFrom(common);
     start_ = common;
+    cuts_.insert(common);
     co_await writer_->pad(random_.between(1, 40));
     co_await healAll();
     const auto files = brokerOf(loser).node.disk().mount(std::make_shared<bool>(false), 0);
@@ -454,8 +457,9 @@ class HidingRun {
   KeyedWriter* writer_ = nullptr;
   TwinTables* reader_ = nullptr;
 
-  int64_t start_ = 0;  // as clients must see it
-  int64_t gone_ = 0;   // no restore returns the records below it
+  int64_t start_ = 0;       // as clients must see it
+  int64_t gone_ = 0;        // no restore returns the records below it
+  std::set<int64_t> cuts_;  // where unclean elections have cut off hidden records
   std::vector<Moment> moments_;
 };
 

@@ -130,12 +130,16 @@ class KeptTopicRun {
     }
   }
 
-  Co<void> setWindow(std::string ms) {
+  Co<void> configure(metadata::ConfigResource resource, std::string name, std::string value) {
     wire::IncrementalAlterConfigsRequest request;
-    request.resources = {{.resourceType = static_cast<int8_t>(metadata::ResourceType::broker),
-                          .resourceName = "",
-                          .configs = {{.name = "log.restore.window.ms", .value = std::move(ms)}}}};
+    request.resources = {{.resourceType = static_cast<int8_t>(resource.type),
+                          .resourceName = resource.name,
+                          .configs = {{.name = std::move(name), .value = std::move(value)}}}};
     co_await insist(*shard_, *client_, request, 1);
+  }
+
+  Co<void> setWindow(std::string ms) {
+    return configure({metadata::ResourceType::broker, ""}, "log.restore.window.ms", std::move(ms));
   }
 
   Co<Result<void>> callRoute(std::string route, std::string arguments) {
@@ -214,6 +218,8 @@ class KeptTopicRun {
     co_await expect("kept-progress: no unclean election", [&] {
       return partition().leader != kNoNode && partition().leader != leader.id() && partition().isr.size() == 2;
     });
+    // Otherwise a crash after the restore could elect the former leader.
+    co_await configure({metadata::ResourceType::topic, doomed_.name}, "unclean.leader.election.enable", "false");
     writer.loseFrom(end);
     co_await writer.pad(random_.between(0, 10));
     doomed_.maySetAside = true;
@@ -317,9 +323,14 @@ class KeptTopicRun {
       co_await fleet_.ensureServing();
       co_await create(doomed_.name, {});
       ClusterClient other(*shard_, {{anyHolder().node.host(), 9092}});  // ours knows later epochs under this name
-      co_await KeyedWriter(*shard_, other, random_.fork(), doomed_.name).pad(3);
       doomed_.mayLoseOffset = !wasCalm_ && !fleet_.isAlone();
       co_await commit(doomed_.name, 2000);
+      // A limit: a leader that has not heard of the deletion appends a write by name to the old topic.
+      co_await expect("kept-progress: a broker's metadata stays behind", [this, offset = image().offset()] {
+        return std::ranges::all_of(fleet_.brokers,
+                                   [&](const auto& each) { return fleet_.metadata.appliedBy(each->id()) >= offset; });
+      });
+      co_await KeyedWriter(*shard_, other, random_.fork(), doomed_.name).pad(3);
       ++marks["kept-namesake"];
       if (random_.chance(1, 2)) co_await deleteTopic(image().topic(doomed_.name)->id);
     }
