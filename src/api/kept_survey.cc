@@ -36,18 +36,22 @@ struct HiddenReplica {
 };
 
 // The replicas on this broker of the given partitions.
-Co<std::vector<HiddenReplica>> readHiddenReplicas(admin::Context& context, std::vector<TopicIdPartition> ids) {
+Co<std::vector<HiddenReplica>> readHiddenReplicas(admin::Context& context, std::vector<TopicIdPartition> ids,
+                                                  bool erases = false) {
   const auto shared = std::make_shared<const std::vector<TopicIdPartition>>(std::move(ids));
-  auto pending = admin::onEachShard(context, &admin::Context::partitionsOf, [shared](replica::Partitions& partitions) {
-    std::vector<HiddenReplica> found;
-    for (const TopicIdPartition& id : *shared) {
-      replica::Partition* partition = partitions.find(id);
-      if (partition == nullptr) continue;
-      found.push_back({id, partition->isLeader()});
-      if (!partition->offlineReason()) found.back().status = partition->hidden().status();
-    }
-    return found;
-  });
+  auto pending =
+      admin::onEachShard(context, &admin::Context::partitionsOf, [shared, erases](replica::Partitions& partitions) {
+        std::vector<HiddenReplica> found;
+        for (const TopicIdPartition& id : *shared) {
+          replica::Partition* partition = partitions.find(id);
+          if (partition == nullptr) continue;
+          found.push_back({id, partition->isLeader()});
+          if (partition->offlineReason()) continue;
+          if (erases) partition->hidden().sealIfRemoved();
+          found.back().status = partition->hidden().status();
+        }
+        return found;
+      });
   std::vector<HiddenReplica> all;
   for (auto& reading : pending) {
     const std::vector<HiddenReplica> part = co_await reading;
@@ -92,7 +96,8 @@ Reply answerErasure(Call& call) {
   std::vector<TopicIdPartition> ids;
   for (int32_t index = 0; live != nullptr && index < live->partitionCount(); ++index)
     if (image->hidden({live->id, index})) ids.push_back({live->id, index});
-  const std::vector<HiddenReplica> replicas = co_await readHiddenReplicas(call.context, std::move(ids));
+  const std::vector<HiddenReplica> replicas =
+      co_await readHiddenReplicas(call.context, std::move(ids), /*erases=*/true);
 
   bool isBusy = std::ranges::any_of(call.context.disks().keptLogs(), [&](const storage::KeptLogInfo& log) {
     return !image->keptTopic(log.id.topic) && !image->topic(log.id.topic);

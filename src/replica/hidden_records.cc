@@ -201,6 +201,12 @@ std::vector<HiddenSegment> HiddenRecords::segments() const {
   return found;
 }
 
+// The log reports a failure.
+void HiddenRecords::sealIfRemoved() {
+  storage::Log* log = replica_.tieredLog();
+  if (log != nullptr && replica_.storedStart() >= log->end()) std::ignore = log->roll();
+}
+
 // --- trims
 
 // A trim is the way to give up damaged records, so that one is real.

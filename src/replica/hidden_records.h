@@ -50,6 +50,7 @@ class HiddenRecords {
   HiddenStatus status() const;
   uint64_t localBytes() const;
   std::vector<HiddenSegment> segments() const;
+  void sealIfRemoved();  // an active segment without a stored record otherwise waits for the retention check
 
   // --- a leader's deletions
   // Hides the records below `before`. It removes them if they are not to be kept, or if the controller has not agreed

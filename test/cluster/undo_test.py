@@ -408,3 +408,14 @@ def test_prompts_name_a_short_retention_a_shorter_window_and_older_namesakes():
         assert f"the oldest has the id {oldest}" in node.mq("explain", "topic", "t", check=False).stderr
         window = lambda value: node.mq("config", "set", "--all-brokers", f"log.restore.window.ms={value}", "--dry-run").stderr
         assert "erase all deleted" in window(0) and "more than 1 h" in window("1h") and "erase" not in window("48h")
+
+
+@pytest.mark.parametrize("is_tiered", [False, True])
+def test_an_erasure_removes_the_open_segment_of_a_queue(is_tiered):
+    with DirectoryStore() as store, Node(*store.arguments) as node, Reader(node) as client:
+        node.mq("topic", "create", "q", "-c", "compression.type=producer", "-c", f"remote.storage.enable={str(is_tiered).lower()}")
+        for offset in range(105):
+            send(node, "q", batch([b"a secret"], now_ms()))
+            assert client.delete_records("q", 0, offset + 1)[0] == 0
+        node.mq("topic", "erase-deleted", "q", "--yes")
+        assert not has_bytes(node.data, b"a secret")

@@ -251,7 +251,8 @@ std::vector<Command> restoreCommands() {
            "It erases the deleted topics of this name, and the deleted records of the topic that has the name "
            "now. The records that clients can read stay.\n\nThe command waits until every broker has removed its "
            "files. If one does not answer, the command names it and fails; that broker removes them when it "
-           "returns. Tiered objects follow in the background. It needs Alter on the cluster. See: mq help deleted",
+           "returns. Tiered objects follow in the background, and copies in quarantine/ stay. It needs Alter on the "
+           "cluster. See: mq help deleted",
        .positionals = {topic},
        .flags = withBrokerFlags({id, kYes, kDryRun, kJson}),
        .examples = {{"mq topic erase-deleted orders --yes", "make the deletions from orders final"}},
