@@ -412,7 +412,7 @@ def test_prompts_name_a_short_retention_a_shorter_window_and_older_namesakes():
 
 @pytest.mark.parametrize("is_tiered", [False, True])
 def test_an_erasure_removes_the_open_segment_of_a_queue(is_tiered):
-    with DirectoryStore() as store, Node(*store.arguments) as node, Reader(node) as client:
+    with DirectoryStore() as store, Node(*store.arguments, *settings(log_segment_delete_delay_ms=0)) as node, Reader(node) as client:
         node.mq("topic", "create", "q", "-c", "compression.type=producer", "-c", f"remote.storage.enable={str(is_tiered).lower()}")
         for offset in range(105):
             send(node, "q", batch([b"a secret"], now_ms()))
