@@ -197,7 +197,7 @@ def test_the_fixture_for_node():
 
 def the_fixture_for_pytest():
     run_fixture("test_a.py", code_under("pytest") + "def test_use(kafka): subprocess.check_call(['./use', kafka])",
-                f"{environment_with('pytest', ['pytest==8.3.5'])}/bin/pytest")
+                f"{environment_with('pytest', ['pytest==9.2.0'])}/bin/pytest")
 
 
 def the_fixture_for_go():

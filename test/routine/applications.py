@@ -27,7 +27,7 @@ def java():
 
 @functools.cache
 def python():
-    return [environment_with("routine", ["confluent-kafka==2.16.1", "aiokafka==0.14.0"]) / "bin/python", HERE / "copy_records.py"]
+    return [environment_with("routine", ["confluent-kafka==2.16.2", "aiokafka==0.15.0"]) / "bin/python", HERE / "copy_records.py"]
 
 
 @functools.cache

@@ -28,7 +28,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOOLS = ROOT / "build-tools"
 CONSOLE = pathlib.Path("src/http/console")
 RUFF = "ruff==0.17.8"
-ESLINT = ["eslint@9.39.1", "@eslint/js@9.39.1", "globals@16.5.0"]
+ESLINT = ["eslint@10.17.0", "@eslint/js@10.0.1", "globals@17.16.0"]
 ESLINT_CONFIG = """import js from "@eslint/js";
 import globals from "globals";
 export default [js.configs.recommended, {languageOptions: {globals: {...globals.browser, ...globals.node}}}];
