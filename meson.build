@@ -25,8 +25,9 @@ if too_old.length() > 0
   error('The libraries of this system are too old: ' + '; '.join(too_old) + '. Build on Debian 12 or 13; see mq-install(7).')
 endif
 
-# Debian's meson does not know the level by name.
+# Debian's meson does not know these levels by name.
 add_project_arguments('-std=c++23', language: 'cpp')
+add_project_arguments('-std=gnu23', language: 'c')
 add_project_arguments(cpp.get_supported_arguments(
   '-fvisibility=hidden', '-fvisibility-inlines-hidden', '-fno-omit-frame-pointer', '-mno-omit-leaf-frame-pointer',
   '-Wno-unused-parameter', '-Wno-missing-field-initializers', '-Wno-sign-compare', '-Wno-gnu-zero-variadic-macro-arguments',

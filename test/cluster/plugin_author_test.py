@@ -72,7 +72,7 @@ def test_a_new_policy_builds_with_meson_and_works():
 
 def test_a_plugin_in_rust():
     built = directory() / "rusty.so"
-    run("/usr/bin/rustc", "--edition", "2021", "--crate-type", "cdylib", "-C", "panic=abort", ROOT / "test/plugin/plugin.rs", "-o", built)
+    run("rustc", "--edition", "2024", "--crate-type", "cdylib", "-C", "panic=abort", ROOT / "test/plugin/plugin.rs", "-o", built)
     run(MQ, "plugin", "check", built)
     assert "name a group" in failed_rules(built, "--argument", "")
     with Node(*loading(built), *OFTEN, "--set", "offsets.topic.num.partitions=1") as node:
