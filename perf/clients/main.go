@@ -75,6 +75,9 @@ func (load *Load) listTopics(running context.Context) {
 func main() {
 	var load Load
 	check("reading the load", json.Unmarshal([]byte(strings.Join(os.Args[1:], " ")), &load))
+	if _, known := codecs[load.Codec]; !known {
+		check("reading the load", fmt.Errorf("unknown codec %q", load.Codec))
+	}
 	debug.SetGCPercent(400) // the clients share their cores with the brokers
 	var meter Meter
 	var producers, consumers sync.WaitGroup

@@ -14,6 +14,7 @@ import (
 var codecs = map[string]kgo.CompressionCodec{
 	"none":   kgo.NoCompression(),
 	"gzip":   kgo.GzipCompression().WithLevel(1),
+	"lz4":    kgo.Lz4Compression(),
 	"snappy": kgo.SnappyCompression(),
 	"zstd":   kgo.ZstdCompression(),
 }
