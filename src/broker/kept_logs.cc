@@ -24,10 +24,10 @@ Co<Result<controller::KeptReport>> whenBrokerIsDown(NodeParts& node, NodeId brok
   co_return Error::brokerNotAvailable;
 }
 
-// A restored replica takes its folder back when its log opens. Any other copy stays while there is no leader.
+// A restored replica takes its folder back when its log opens.
 bool isStillNeeded(const metadata::Image& image, NodeId self, const TopicIdPartition& id) {
   const metadata::Partition* partition = image.partition(id);
-  return partition != nullptr ? std::ranges::count(partition->replicas, self) > 0 || partition->leader == kNoNode
+  return partition != nullptr ? std::ranges::count(partition->replicas, self) > 0
                               : image.keptTopic(id.topic) != nullptr;
 }
 

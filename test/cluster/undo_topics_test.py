@@ -204,3 +204,19 @@ def test_a_copy_from_before_a_damaged_journal_does_not_pass_for_complete():
         holder.start()
         cluster.wait_in_sync("t", WITHIN, replicas=2)
         assert "broker 2 has no copy, unless in quarantine/" in refusal(node, "t", "--as", "back")
+
+
+def test_a_kept_copy_that_may_be_the_last_one_is_set_aside():
+    with Quorum(1, *FAST, brokers=2) as cluster:
+        leader, holder = cluster[2], cluster[3]
+        place(leader, "t", [2, 3])
+        leader.mq("produce", "t", input="precious\n")
+        cluster.wait_in_sync("t", WITHIN, replicas=2)
+        leader.mq("topic", "delete", "t", "--yes")
+        assert eventually(lambda: any(holder.data.glob("kept/*-0.*")), WITHIN)
+        holder.stop()
+        leader.mq("topic", "restore", "t")
+        leader.mq("reassign", "move", "t:0", "--to", "2", "--wait", "60")
+        leader.stop()
+        holder.start()
+        assert eventually(lambda: any(b"precious" in path.read_bytes() for path in holder.data.glob("quarantine/*/*.log")), WITHIN)

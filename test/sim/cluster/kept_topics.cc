@@ -87,6 +87,7 @@ class KeptTopicRun {
     Batches batches = {};
     bool isInTransaction = false;
     bool maySetAside = false;
+    bool wasMoved = false;       // a copy that the move has replaced is set aside if the partition has no leader
     bool mayLoseOffset = false;  // the coordinator may hear of the deletion only together with a namesake
   };
 
@@ -314,7 +315,10 @@ class KeptTopicRun {
     doomed_.groupOffset = static_cast<int64_t>(random_.between(1, 1000));
     co_await commit(doomed_.name, doomed_.groupOffset);
     doomed_.batches = co_await readBatches(doomed_.name);
-    if (!fleet_.isAlone() && random_.chance(1, 4)) co_await reassign({1, 2, 3});
+    if (!fleet_.isAlone() && random_.chance(1, 4)) {
+      doomed_.wasMoved = true;
+      co_await reassign({1, 2, 3});
+    }
   }
 
   // Returns the argument that gives the restored topic a free name.
@@ -377,7 +381,8 @@ class KeptTopicRun {
     }
     co_await KeyedWriter(*shard_, *client_, random_.fork(), image().topic(doomed_.id)->name).pad(2);
     co_await expect("kept-tidy: a folder is left in kept/", [&] { return !hasKeptFolder(); });
-    if (!doomed_.maySetAside && hasEntry("/quarantine", doomed_.name)) violated("kept-tidy: a replica is set aside");
+    if (!doomed_.maySetAside && !doomed_.wasMoved && hasEntry("/quarantine", doomed_.name))
+      violated("kept-tidy: a replica is set aside");
     ++marks["kept-restored"];
   }
 
