@@ -53,6 +53,19 @@ def test_no_write_is_refused_while_bytes_are_kept(how):
         assert "disk-full" not in node.log_path.read_text()
 
 
+def test_the_forecast_counts_a_deleted_topic_as_free_space():
+    with disk_node(1, *SMALL, *settings(log_restore_disk_percent=100), size="48m") as node:
+        def free():
+            return node.api.get("/cluster/disk-forecast")["items"][0]["free_bytes"]
+
+        write_blocks(node, "old", 60)
+        assert eventually(lambda: free() < 20 << 20, WITHIN)
+        keep(node, "old", "delete")
+        assert eventually(lambda: free() > 40 << 20, WITHIN)
+        node.mq("topic", "restore", "old")
+        assert len(offsets(node, "old")) == 60
+
+
 def test_a_follower_gives_up_hidden_records_without_a_controller():
     with two_brokers(1, size="256m") as cluster:
         leader = cluster[2]
