@@ -112,12 +112,17 @@ Result<void> checkCopiesLeft(const Partition& partition, const std::vector<NodeI
     return std::tuple(!isVerifiedInSync(partition, node), has(partition.adding, node));
   });
   best.resize(partition.replicationFactor());
+  // A move with a replica that is not in sync ends only if an original replica is (Elections::finishReassignment).
+  const auto isAdded = [&](NodeId node) { return has(partition.adding, node); };
+  const auto lags = [&](NodeId node) { return !isVerifiedInSync(partition, node); };
+  if (std::ranges::all_of(best, [&](NodeId node) { return isAdded(node) || lags(node); })) std::erase_if(best, lags);
   std::string advice = "Wait until more replicas are in sync";
   if (copiesAmong(partition, best) >= needed)
     advice = fmt::format("Reassign the partition to {} instead", fmt::join(best, ","));
   else if (copiesAmong(partition, best) > 0)
-    advice += fmt::format(", or first reassign the partition to {} and a running broker",
-                          fmt::join(candidatesOf(partition), ","));
+    advice += fmt::format(
+        ", or first reassign the partition to {} and a running broker, and repeat this once that broker is in sync",
+        fmt::join(candidatesOf(partition), ","));
   return failure(Error::invalidReplicaAssignment, "That would leave {} in sync, and {} needed. {}.",
                  counted(left, "replica"), counted(needed, "is", "are"), advice);
 }
