@@ -1,6 +1,7 @@
 #include "api/kept_survey.h"
 
 #include <algorithm>
+#include <functional>
 
 #include <fmt/ranges.h>
 
@@ -29,26 +30,31 @@ constexpr Duration kKeptSurveyTimeout = 5s;
 constexpr Duration kErasureWithin = 15s;
 constexpr Duration kErasurePollPause = 100ms;
 
+using ErasedEnds = std::map<int32_t, int64_t>;  // by partition
+
 struct HiddenReplica {
   TopicIdPartition id;
   bool isLeader = false;
   std::optional<replica::HiddenStatus> status = std::nullopt;  // nullopt: its log is offline
+  Offset erasedBelow{0};
+  bool isErased = false;
 };
 
-// The replicas on this broker of the given partitions.
-Co<std::vector<HiddenReplica>> readHiddenReplicas(admin::Context& context, std::vector<TopicIdPartition> ids,
-                                                  bool erases = false) {
+// The replicas on this broker of the given partitions. `visit` runs on the shard of each one that is online.
+Co<std::vector<HiddenReplica>> readHiddenReplicas(
+    admin::Context& context, std::vector<TopicIdPartition> ids,
+    std::function<void(replica::HiddenRecords&, HiddenReplica&)> visit = {}) {
   const auto shared = std::make_shared<const std::vector<TopicIdPartition>>(std::move(ids));
   auto pending =
-      admin::onEachShard(context, &admin::Context::partitionsOf, [shared, erases](replica::Partitions& partitions) {
+      admin::onEachShard(context, &admin::Context::partitionsOf, [shared, visit](replica::Partitions& partitions) {
         std::vector<HiddenReplica> found;
         for (const TopicIdPartition& id : *shared) {
           replica::Partition* partition = partitions.find(id);
           if (partition == nullptr) continue;
           found.push_back({id, partition->isLeader()});
           if (partition->offlineReason()) continue;
-          if (erases) partition->hidden().sealIfRemoved();
           found.back().status = partition->hidden().status();
+          if (visit) visit(partition->hidden(), found.back());
         }
         return found;
       });
@@ -88,33 +94,42 @@ Reply answerKeptBytes(Call& call) {
   co_return Json{{"items", std::move(items)}};
 }
 
-// `is_busy`: files that are erased still exist. `unknown` names what this broker cannot look at.
+// `is_busy`: files that are erased still exist. `unknown` names what this broker cannot look at. `ends` tells how far
+// the partitions that it leads are erased. Later requests carry those, so that nobody waits for later deletions.
 Reply answerErasure(Call& call) {
   co_await reachAskingBroker(call);
   const metadata::ImageRef image = call.context.feed().image();
   const metadata::TopicRef live = image->topic(topicIdArgument(call));
   std::vector<TopicIdPartition> ids;
-  for (int32_t index = 0; live != nullptr && index < live->partitionCount(); ++index)
-    if (image->hidden({live->id, index})) ids.push_back({live->id, index});
+  for (int32_t index = 0; live != nullptr && index < live->partitionCount(); ++index) ids.push_back({live->id, index});
+  auto erase = [image, ends = call.at("ends").get<ErasedEnds>()](replica::HiddenRecords& records, HiddenReplica& one) {
+    const metadata::HiddenRef hidden = image->hidden(one.id);
+    const Offset ordered = hidden ? std::min(hidden->removeBelow, one.status->visibleStart) : Offset(0);
+    const auto given = ends.find(one.id.partition);
+    one.erasedBelow = given != ends.end() ? Offset(given->second) : std::max(ordered, one.status->storedStart);
+    one.isErased = records.eraseBelow(one.erasedBelow);
+  };
   const std::vector<HiddenReplica> replicas =
-      co_await readHiddenReplicas(call.context, std::move(ids), /*erases=*/true);
+      co_await readHiddenReplicas(call.context, std::move(ids), std::move(erase));
 
   bool isBusy = std::ranges::any_of(call.context.disks().keptLogs(), [&](const storage::KeptLogInfo& log) {
     return !image->keptTopic(log.id.topic) && !image->topic(log.id.topic);
   });
   std::vector<std::string> unknown;
+  ErasedEnds led;
   for (const HiddenReplica& one : replicas) {
-    if (!one.status)
+    if (!one.status) {
       unknown.push_back(
           fmt::format("the replica {}:{} on broker {} is offline", live->name, one.id.partition, call.context.node()));
-    else if (one.status->isRemoving ||
-             one.status->storedStart < std::min(image->hidden(one.id)->removeBelow, one.status->visibleStart))
-      isBusy = true;
+      continue;
+    }
+    isBusy |= !one.isErased;
+    if (one.isLeader) led[one.id.partition] = one.erasedBelow.value();
   }
   for (const storage::DiskStatus& disk : call.context.disks().status())
     if (disk.state != storage::DiskState::online && disk.state != storage::DiskState::forgotten)
       unknown.push_back(fmt::format("the disk {} of broker {} is not online", disk.path, call.context.node()));
-  co_return Json{{"is_busy", isBusy}, {"unknown", unknown}};
+  co_return Json{{"is_busy", isBusy}, {"unknown", unknown}, {"ends", led}};
 }
 
 Reply answerLeaderStarts(Call& call) {
@@ -174,7 +189,15 @@ Co<std::map<DiskIndex, uint64_t>> keptBytesByDisk(admin::Context& context) {
 Co<Result<void>> awaitErasure(Call& call, metadata::TopicRef live) {
   Shard& shard = call.context.shard();
   const Instant giveUpAt = shard.now() + kErasureWithin;
-  const Json arguments = {{"offset", call.context.image().offset()}, {"topic_id", live ? live->id.toString() : ""}};
+  Json arguments = {
+      {"offset", call.context.image().offset()}, {"topic_id", live ? live->id.toString() : ""}, {"ends", ErasedEnds()}};
+  if (live) {
+    const std::vector<BrokerReply> replies = co_await call.askBrokers(kErasureRoute, arguments, kKeptSurveyTimeout);
+    ErasedEnds ends;
+    for (const BrokerReply& reply : replies)
+      if (reply.result) ends.merge(reply.result->at("ends").get<ErasedEnds>());
+    arguments["ends"] = ends;
+  }
   while (true) {
     const std::vector<BrokerReply> replies = co_await call.askBrokers(kErasureRoute, arguments, kKeptSurveyTimeout);
     std::vector<std::string> gaps;

@@ -5,6 +5,7 @@
 
 #include "replica/partition.h"
 #include "storage/committed_segments.h"
+#include "storage/erasure.h"
 
 namespace mq::replica {
 namespace {
@@ -168,11 +169,6 @@ HiddenStatus HiddenRecords::status() const {
       .localBytes = localBytes(),
       .tieredBytes = bytesOfPart(static_cast<uint64_t>(head.bytes), {head.start, head.end}, {stored, end()}),
       .hasUnreported = reportableEnd() > committedEnd() && !(record_ && record_->isQueue)};
-  const auto isRemoved = [stored](const storage::SegmentInfo& segment) {
-    return segment.bytes > 0 && segment.end <= stored;
-  };
-  status.isRemoving = replica_.log_ != nullptr && (std::ranges::any_of(replica_.segments(), isRemoved) ||
-                                                   storage::isUnlinkingSegments(*replica_.log_));
   if (!leads() || !replica_.settings_.cleanup.deletes || stored >= status.visibleStart) return status;
   storage::Log& log = *replica_.log_;
   if (!replica_.settings_.retentionPolicy.empty()) {
@@ -201,10 +197,9 @@ std::vector<HiddenSegment> HiddenRecords::segments() const {
   return found;
 }
 
-// The log reports a failure.
-void HiddenRecords::sealIfRemoved() {
+bool HiddenRecords::eraseBelow(Offset below) {
   storage::Log* log = replica_.tieredLog();
-  if (log != nullptr && replica_.storedStart() >= log->end()) std::ignore = log->roll();
+  return log != nullptr && replica_.storedStart() >= below && storage::eraseBelow(*log, below);
 }
 
 // --- trims

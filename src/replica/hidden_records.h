@@ -22,7 +22,6 @@ struct HiddenStatus {
   Offset retainedFrom;  // of a leader: the present retention would delete the records below it again after a restore
   uint64_t localBytes = 0, tieredBytes = 0;  // of the hidden records; estimated where a segment also has others
   bool hasUnreported = false;  // of a leader: visible records were removed, and the metadata does not show that yet
-  bool isRemoving = false;     // files that have only removed records still exist
 };
 
 // A local segment that has only hidden records.
@@ -50,7 +49,7 @@ class HiddenRecords {
   HiddenStatus status() const;
   uint64_t localBytes() const;
   std::vector<HiddenSegment> segments() const;
-  void sealIfRemoved();  // an active segment without a stored record otherwise waits for the retention check
+  bool eraseBelow(Offset below);  // as in storage/erasure.h
 
   // --- a leader's deletions
   // Hides the records below `before`. It removes them if they are not to be kept, or if the controller has not agreed

@@ -12,7 +12,4 @@ class Log;
 // All segments. In a stalled log, one of them ends at the high watermark.
 std::vector<SegmentInfo> committedSegmentsOf(Log& log);
 
-// Whether the files of segments that were deleted without a delay still exist, in any log of this one's shard and disk.
-bool isUnlinkingSegments(Log& log);
-
 }  // namespace mq::storage

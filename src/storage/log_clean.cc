@@ -263,7 +263,7 @@ void LogCleaning::placeSegments(const CleanedGroup& group, const LogLock& lock) 
     held.replacement = replacement;
     log_.segments.insert(std::move(held));
   }
-  log_.start.unlinkLater(std::move(paths));
+  log_.start.unlinkLater(std::move(paths), group.replaced.front().base);
 }
 
 // The names are made durable first: with a replaced segment back, what is said to be clean would not be.

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/saturating.h"
 #include "storage/directory_files.h"
+#include "storage/erasure.h"
 #include "storage/file_names.h"
 #include "storage/shard_logs.h"
 
@@ -191,7 +192,7 @@ void LogStart::dropSegmentsBelowStart() {
   if (log_.offline() || log_.isRemoved()) return;
   std::vector<std::string> paths;
   const Offset below = std::min(storedStart_, log_.journal.voidEnd());
-  const bool isHidden = !log_.segments.empty() && log_.segments.begin()->first < hiddenEnd_;
+  const Offset first = log_.segments.empty() ? Offset(0) : log_.segments.begin()->first;
   while (log_.segments.size() > 1 && std::next(log_.segments.begin())->first <= below) {
     Segment& segment = *log_.segments.begin()->second.segment;
     if (!log_.derived.isDiskFull() && log_.derived.isPending(segment.base())) break;
@@ -222,14 +223,18 @@ void LogStart::dropSegmentsBelowStart() {
     ++log_.home->figures.deletedSegments;
     log_.metrics.deletedBytes.add(bytes);
   }
-  if (!paths.empty()) unlinkLater(std::move(paths), isHidden);
+  if (!paths.empty()) unlinkLater(std::move(paths), first);
 }
 
 // After file.delete.delay.ms, or at once where the space is needed. What a stop leaves over, recovery removes.
-void LogStart::unlinkLater(std::vector<std::string> paths, bool isHidden) {
-  const bool now = isHidden || trimming_ || log_.home->shortage != DiskShortage::none || log_.copy == CopyState::paused;
+void LogStart::unlinkLater(std::vector<std::string> paths, Offset first) {
+  const bool now =
+      first < hiddenEnd_ || trimming_ || log_.home->shortage != DiskShortage::none || log_.copy == CopyState::paused;
   log_.home->unlinking += now;
+  auto erasure = kj::newPromiseAndFulfiller<void>();
+  const auto entry = unlinks_.emplace(first, kj::mv(erasure.fulfiller));
   log_.tasks.add(log_.home->shard.after(durationOfMs(now ? 0 : log_.settings().fileDeleteDelayMs))
+                     .exclusiveJoin(kj::mv(erasure.promise))
                      .then([&shard = log_.home->shard, paths = std::move(paths)]() mutable {
                        return shard.run(Pool::background, [&system = shard.files(), paths = std::move(paths)] {
                          for (const std::string& path : paths) removeUnlessGone(system, path);
@@ -240,8 +245,25 @@ void LogStart::unlinkLater(std::vector<std::string> paths, bool isHidden) {
                              if (!log_.isRemoved())
                                log_.home->shard.log().warning("unlink-failed", "{}", describe(reason));
                            })
-                     .attach(kj::defer([&home = *log_.home, now] { home.endUnlinking(now); })));
+                     .attach(kj::defer([this, &home = *log_.home, now, entry] {
+                       unlinks_.erase(entry);
+                       home.endUnlinking(now);
+                     })));
 }
+
+bool LogStart::eraseBelow(Offset below) {
+  if (start_ < below) return false;
+  if (!log_.segments.empty()) {
+    if (log_.segments.active().segment->base() < below && log_.locks.admits(LogOp::append)) seal();
+    const Segment& oldest = *log_.segments.begin()->second.segment;
+    if (oldest.size() > 0 && oldest.end() <= below) return false;
+  }
+  const auto later = unlinks_.lower_bound(below);
+  for (auto at = unlinks_.begin(); at != later; ++at) at->second->fulfill();
+  return later == unlinks_.begin();
+}
+
+bool eraseBelow(Log& log, Offset below) { return log.parts().start.eraseBelow(below); }
 
 // Neither retention nor a full disk deletes a segment that reaches above this offset.
 Offset LogStart::keepFrom() const {
@@ -283,8 +305,6 @@ std::vector<SegmentInfo> LogStart::committedSegments() {
 }
 
 std::vector<SegmentInfo> committedSegmentsOf(Log& log) { return log.parts().start.committedSegments(); }
-
-bool isUnlinkingSegments(Log& log) { return log.parts().home->unlinking > 0; }
 
 void LogStart::enforceRetention() {
   if (log_.unusable() || !log_.locks.admits(LogOp::append) || log_.segments.empty()) return;

@@ -2,6 +2,7 @@
 // and a full disk move the start. It is stored before any file is deleted.
 #pragma once
 #include <array>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -51,7 +52,8 @@ class LogStart {
   Co<std::optional<Failure>> lowerTo(Offset start);  // the segments reach back to it; throws I/O errors
 
   void dropSegmentsBelowStart();
-  void unlinkLater(std::vector<std::string> paths, bool isHidden = false);
+  void unlinkLater(std::vector<std::string> paths, Offset first);  // of segments that begin at `first`
+  bool eraseBelow(Offset below);                                   // see erasure.h
 
  private:
   void advanceStart(Offset start, Answer answer);
@@ -68,6 +70,7 @@ class LogStart {
   Offset unreportedEnd_;
   Offset hiddenEnd_{0};
   bool trimming_ = false;
+  std::multimap<Offset, kj::Own<kj::PromiseFulfiller<void>>> unlinks_;  // by `first`; each can end its delay
   struct Stall {
     Offset highWatermark;
     Instant since;

@@ -1,5 +1,7 @@
 """Deleted topics and records: what clients see, what `mq topic restore` brings back, and what ends the keeping."""
+import concurrent.futures
 import contextlib
+import itertools
 import os
 import time
 
@@ -410,12 +412,31 @@ def test_prompts_name_a_short_retention_a_shorter_window_and_older_namesakes():
         assert "erase all deleted" in window(0) and "more than 1 h" in window("1h") and "erase" not in window("48h")
 
 
-@pytest.mark.parametrize("is_tiered", [False, True])
-def test_an_erasure_removes_the_open_segment_of_a_queue(is_tiered):
-    with DirectoryStore() as store, Node(*store.arguments, *settings(log_segment_delete_delay_ms=0)) as node, Reader(node) as client:
-        node.mq("topic", "create", "q", "-c", "compression.type=producer", "-c", f"remote.storage.enable={str(is_tiered).lower()}")
-        for offset in range(105):
-            send(node, "q", batch([b"a secret"], now_ms()))
-            assert client.delete_records("q", 0, offset + 1)[0] == 0
-        node.mq("topic", "erase-deleted", "q", "--yes")
+@pytest.mark.parametrize("topic, trims, is_tiered", [("queue", 105, False), ("queue", 105, True), ("app-repartition", 1, False)])
+def test_an_erasure_removes_the_files_of_trims_that_were_not_kept(topic, trims, is_tiered):
+    with DirectoryStore() as store, Node(*store.arguments) as node, Reader(node) as client:
+        node.mq("topic", "create", topic, "-c", "compression.type=producer", "-c", f"remote.storage.enable={str(is_tiered).lower()}")
+        for offset in range(trims):
+            send(node, topic, batch([b"a secret"], now_ms()))
+            assert client.delete_records(topic, 0, offset + 1)[0] == 0
+        node.mq("topic", "erase-deleted", topic, "--yes")
+        assert not has_bytes(node.data, b"a secret")
+
+
+def test_an_erasure_does_not_wait_for_later_trims():
+    with Node() as node, Reader(node) as client:
+        node.mq("topic", "create", "app-repartition", "-p", "4", "-c", "compression.type=producer")
+
+        def pass_through(offset, text):
+            for partition in range(4):
+                send(node, "app-repartition", batch([text], now_ms()), partition)
+                assert client.delete_records("app-repartition", partition, offset + 1)[0] == 0
+
+        pass_through(0, b"a secret")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            erasure = pool.submit(node.mq, "topic", "erase-deleted", "app-repartition", "--yes")
+            for offset in itertools.takewhile(lambda _: not erasure.done(), range(1, 100_000)):
+                pass_through(offset, b"later")
+            erasure.result()
+        assert len(list(node.data.glob("app-repartition-0/*.log*"))) <= 3
         assert not has_bytes(node.data, b"a secret")
