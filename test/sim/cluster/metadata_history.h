@@ -5,6 +5,7 @@
 //   replicas-only     the leader is in sync; who is in sync or eligible is a replica
 #pragma once
 #include <map>
+#include <set>
 #include <string>
 
 #include "coordinator/led_partitions.h"
@@ -46,6 +47,10 @@ class MetadataHistory {
   const metadata::Image& latest() const { return *latest_; }
   // The last entry that the node applied while it served; -1: none.
   int64_t appliedBy(NodeId node) const { return known_.contains(node) ? known_.at(node)->offset() : -1; }
+  // Whether a partition that had left this node was ever without a leader, or listed the node as diverged.
+  bool mayHaveHadLastCopy(NodeId node, const std::string& directory) const {
+    return lastCopies_.contains({node, directory});
+  }
 
   std::string violation;  // empty: none. Not thrown, since a subscriber must not
 
@@ -60,12 +65,19 @@ class MetadataHistory {
         (partition.leader != kNoNode && std::ranges::count(partition.isr, partition.leader) != 1))
       violation =
           fmt::format("replicas-only: {}-{} in partition epoch {}", topic.name, index, partition.partitionEpoch);
+    std::set<NodeId>& holders = holders_[{topic.id, index}];
+    holders.insert(partition.replicas.begin(), partition.replicas.end());
+    for (const NodeId node : holders)
+      if (!isReplica(node) && (partition.leader == kNoNode || std::ranges::count(partition.diverged, node) > 0))
+        lastCopies_.emplace(node, fmt::format("{}-{}", topic.name, index));
   }
 
   metadata::ImageRef latest_;
   std::map<NodeId, metadata::ImageRef> known_;
   std::map<int64_t, size_t> images_;
   std::map<std::pair<TopicIdPartition, LeaderEpoch>, NodeId> leaders_;
+  std::map<TopicIdPartition, std::set<NodeId>> holders_;  // at any time
+  std::set<std::pair<NodeId, std::string>> lastCopies_;
 };
 
 }  // namespace mq::sim

@@ -593,8 +593,8 @@ class Cluster {
     }
   }
 
-  // Only damage is a reason to keep a log that nobody reads: one that was deleted or moved away goes, also when its
-  // node was down then. A directory whose making was cut short does not say whose it is.
+  // A log that was deleted or moved away goes, also when its node was down then, unless it is damaged or may be the
+  // last copy. A directory whose making was cut short does not say whose it is.
   void checkNothingSetAside() {
     for (auto& broker : fleet_.brokers) {
       auto files = broker->node.disk().mount(std::make_shared<bool>(false), 0);
@@ -602,6 +602,7 @@ class Cluster {
         if (!files->exists(root + "/quarantine")) continue;
         for (const DirectoryEntry& entry : files->list(root + "/quarantine")) {
           if (entry.name.starts_with(kLooseTopic)) continue;  // these lose committed records, which are then kept aside
+          if (fleet_.metadata.mayHaveHadLastCopy(broker->id(), entry.name.substr(0, entry.name.find('.')))) continue;
           const std::string metadata = root + "/quarantine/" + entry.name + "/partition.metadata";
           if (files->exists(metadata) && storage::decodePartitionMetadata(files->readFile(metadata, 64_KiB)))
             violated("nothing-set-aside: node {} keeps {}", broker->node.id(), entry.name);
