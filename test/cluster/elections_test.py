@@ -204,9 +204,8 @@ def test_two_backups_are_compared_with_a_replica_of_an_unfinished_move():
         assert count_records(cluster) == 11
 
 
-@pytest.mark.parametrize("command, records", [("cancel t", 1), ("move t:0 --to 2,3,4", 11)])
-def test_a_canceled_move_deletes_the_second_copy_unlike_a_move_that_keeps_its_target(command, records):
-    """The limit of "A move is canceled" in mq-failures(7), and the way around it."""
+@pytest.mark.parametrize("replicas", ["2,4", "2,3,4"])
+def test_a_move_that_has_the_second_copy_can_be_replaced_but_not_canceled(replicas):
     with Quorum(1, "--set=broker.session.timeout.ms=120000", brokers=3) as cluster:
         leader, behind, target = cluster[2], cluster[3], cluster[4]
         create(cluster, [2, 3], min_insync_replicas=2)
@@ -216,11 +215,12 @@ def test_a_canceled_move_deletes_the_second_copy_unlike_a_move_that_keeps_its_ta
         with paused(leader):
             snapshot = shutil.copytree(leader.data, leader.base / "snapshot")
         assert eventually(lambda: send(leader, "t"), 60)
-        leader.mq("reassign", *command.split())
-        assert eventually(lambda: (target.data / "t-0").exists() == (records == 11), 60)
+        assert "Reassign the partition to 2,4 instead" in leader.mq("reassign", "cancel", "t", check=False).stderr
+        leader.mq("reassign", "move", "t:0", "--to", replicas)
+        assert (target.data / "t-0").exists()
         leader.kill()
         restore(leader, snapshot)
-        assert count_records(cluster.start()) == records
+        assert count_records(cluster.start()) == 11
 
 
 def test_a_sole_backup_waits_for_the_former_member_and_not_for_the_target_of_a_move():
