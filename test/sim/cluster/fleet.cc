@@ -85,6 +85,7 @@ Co<void> Fleet::process(Broker& broker, Shard& first, kj::Promise<void> stopped,
   }
   auto watched = node.watchMetadata(
       [this, id = serving.node](const auto& image, const auto& delta) { metadata.published(id, image, delta); });
+  metadata.beganToServe(*node.quorumMember().image());
   if (number == broker.starts) broker.ready = true;
   if (!serving.wasClean && !serving.newDirectory) ++marks["recovery"];
   if (serving.wasClean && !serving.newDirectory) ++marks["clean-start"];

@@ -30,6 +30,11 @@ class MetadataHistory {
       for (int32_t index : changed.partitions) look(*changed.after, index);
   }
 
+  void beganToServe(const metadata::Image& image) {
+    for (const auto& [name, topic] : image.topics())
+      for (int32_t index = 0; index < topic->partitionCount(); ++index) noteHolders(*topic, index);
+  }
+
   // Who coordinates the group by the latest image that anybody has; kNoNode also while it has not heard of that itself.
   NodeId coordinatorOf(std::string_view group) const {
     auto partitionIn = [&](const metadata::Image& image) -> const metadata::Partition* {
@@ -47,7 +52,7 @@ class MetadataHistory {
   const metadata::Image& latest() const { return *latest_; }
   // The last entry that the node applied while it served; -1: none.
   int64_t appliedBy(NodeId node) const { return known_.contains(node) ? known_.at(node)->offset() : -1; }
-  // Whether a partition that had left this node was ever without a leader, or listed the node as diverged.
+  // Whether a partition that had left this node may have been without a leader, or has listed the node as diverged.
   bool mayHaveHadLastCopy(NodeId node, const std::string& directory) const {
     return lastCopies_.contains({node, directory});
   }
@@ -65,18 +70,33 @@ class MetadataHistory {
         (partition.leader != kNoNode && std::ranges::count(partition.isr, partition.leader) != 1))
       violation =
           fmt::format("replicas-only: {}-{} in partition epoch {}", topic.name, index, partition.partitionEpoch);
-    std::set<NodeId>& holders = holders_[{topic.id, index}];
-    holders.insert(partition.replicas.begin(), partition.replicas.end());
-    for (const NodeId node : holders)
-      if (!isReplica(node) && (partition.leader == kNoNode || std::ranges::count(partition.diverged, node) > 0))
+    noteHolders(topic, index);
+  }
+
+  // While all nodes start, nobody sees the leader epochs go by.
+  void noteHolders(const metadata::Topic& topic, int32_t index) {
+    const metadata::Partition& partition = *topic.partition(index);
+    Holders& holders = holders_[{topic.id, index}];
+    const bool mayHaveLackedLeader =
+        partition.leader == kNoNode || partition.leaderEpoch.value() > holders.epoch.value() + 1;
+    holders.epoch = std::max(holders.epoch, partition.leaderEpoch);
+    holders.nodes.insert(partition.replicas.begin(), partition.replicas.end());
+    for (const NodeId node : holders.nodes)
+      if (std::ranges::count(partition.replicas, node) == 0 &&
+          (mayHaveLackedLeader || std::ranges::count(partition.diverged, node) > 0))
         lastCopies_.emplace(node, fmt::format("{}-{}", topic.name, index));
   }
+
+  struct Holders {
+    std::set<NodeId> nodes;  // at any time
+    LeaderEpoch epoch{0};    // the latest that was seen
+  };
 
   metadata::ImageRef latest_;
   std::map<NodeId, metadata::ImageRef> known_;
   std::map<int64_t, size_t> images_;
   std::map<std::pair<TopicIdPartition, LeaderEpoch>, NodeId> leaders_;
-  std::map<TopicIdPartition, std::set<NodeId>> holders_;  // at any time
+  std::map<TopicIdPartition, Holders> holders_;
   std::set<std::pair<NodeId, std::string>> lastCopies_;
 };
 
