@@ -1,5 +1,6 @@
 """Deleted topics: their groups' offsets, their producers and readers after a restore, and what keeping them costs."""
 import os
+import shutil
 import time
 
 from support.api_users import cluster_with_users, connect
@@ -158,7 +159,7 @@ def test_emptied_test_topics_go_before_an_accident():
         for run in range(8):
             write(f"ci-{run}", 10)
             node.mq("topic", "empty", f"ci-{run}", "--yes")
-            assert eventually(lambda: rows(node, "disk", "list")[0]["free"] > 12_000_000, WITHIN)
+            assert eventually(lambda: shutil.disk_usage(node.disks[0].files).free > 12_000_000, WITHIN)
         assert events(node, "kept-evicted")
         node.mq("topic", "restore", "real")
 
