@@ -209,6 +209,7 @@ class HidingRun {
   int64_t anyOffset() { return static_cast<int64_t>(random_.between(start_, std::max(start_, writer_->end()))); }
 
   Co<void> write() {
+    writer_->noteRemovalBelow(gone_);
     co_await writer_->churn(random_.between(1, 12));
     co_await writer_->pad(random_.between(1, 20));
   }

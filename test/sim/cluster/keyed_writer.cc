@@ -61,6 +61,7 @@ Co<void> KeyedWriter::transact(std::string key) {
   }
   co_await produce(std::move(key), false, true);
   ++sequence_;
+  lastTransactional_ = written_.back().offset;
   open_.push_back(written_.size() - 1);
 }
 
@@ -69,6 +70,12 @@ Co<void> KeyedWriter::endTransaction(bool commits) {
       .transactionalId = topic_, .producerId = producer_, .producerEpoch = epoch_, .committed = commits};
   co_await insist(shard_, client_, request, 3);
   for (const size_t index : std::exchange(open_, {})) written_[index].isCommitted = commits;
+}
+
+void KeyedWriter::noteRemovalBelow(int64_t start) {
+  if (start != lastTransactional_ + 1) return;
+  producer_ = -1;
+  sequence_ = 0;
 }
 
 void KeyedWriter::loseFrom(int64_t offset) {

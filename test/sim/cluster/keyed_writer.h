@@ -18,6 +18,9 @@ class KeyedWriter {
   Co<void> churn(uint64_t records);    // values, tombstones and transactions, on few keys
   Co<void> transact(std::string key);  // begins a transaction if none is open
   Co<void> endTransaction(bool commits);
+  // A new replica that begins at the producer's last marker knows no sequence of it, and takes only 0, as in Kafka.
+  // Real clients then begin a new epoch.
+  void noteRemovalBelow(int64_t start);
   void loseFrom(int64_t offset);  // in an unclean election
 
   // What a read_committed consumer must get.
@@ -42,6 +45,7 @@ class KeyedWriter {
   int64_t producer_ = -1;
   int16_t epoch_ = -1;
   int32_t sequence_ = 0;
+  int64_t lastTransactional_ = -1;  // its offset
 };
 
 }  // namespace mq::sim
