@@ -18,7 +18,7 @@ FAULTS = {
     "removed segments wait for their delay": (HIDDEN, "record_ ? record_->start : Offset(0));", "Offset(0));"),
     "a search by time finds hidden records": ("src/replica/partition_remote.cc", "tiered.first);", "Offset(0));"),
     "an erasure removes nothing": (PLANNER, "raiseRemoval(next, next.start, HiddenRemoval::erased);", ""),
-    "a full disk keeps hidden records": (PLANNER, "raiseRemoval(next, eviction.below, HiddenRemoval::space);", ""),
+    "a full disk keeps hidden records": ("src/broker/kept_space.cc", "evictHidden(kept.id, *kept.hiddenEnd);", "{}"),
     "a restore conceals a loss": ("src/controller/keeping.cc", "return {wanted, available,", "return {available, available,"),
     "a trim without a controller is forgotten": (HIDDEN, "replica_.log_->setUnreportedEnd(offsets.end);", "{}"),
     "a follower does not hear of such a trim": ("src/replica/partition_leader.cc", "news.unreportedEnd = log().unreportedEnd();", ""),
