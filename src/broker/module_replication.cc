@@ -186,9 +186,13 @@ class ReplicationModule final : public Module {
 
   // The only voter may start without its former brokers. Its leaders must still end the eligibility of their replicas.
   Co<void> connectAlone() {
-    for (uint32_t i = 0; i < shards_.size() && node_.controller->image()->brokers().size() > 1; ++i)
-      co_await node_.first.call(
-          i, [this, parts = shards_[i]](Shard& shard) { parts->partitions.connect({.propose = proposer(shard)}); });
+    const bool hadOthers = node_.controller->image()->brokers().size() > 1;
+    for (uint32_t i = 0; i < shards_.size(); ++i) {
+      co_await node_.first.call(i, [this, parts = shards_[i], hadOthers](Shard& shard) {
+        parts->partitions.connect({.propose = hadOthers ? proposer(shard) : replica::ProposeInSync(),
+                                   .isMetadataContinued = node_.isMetadataContinued});
+      });
+    }
   }
 
   replica::ProposeInSync proposer(Shard& shard) {

@@ -80,6 +80,7 @@ void Partitions::connect(Peers peers) {
   const config::BrokerSettings& settings = config_.settings();
   const Duration backoff = std::max(durationOfMs(settings.replicaFetchBackoffMs), storage::kIntervalMin);
   peers_ = std::move(peers);
+  if (!peers_.propose && peers_.leaders == nullptr) return;  // a single node needs none of the timers
   tuneThrottles();
   auto find = [this](const TopicIdPartition& id) { return this->find(id); };
   inSync_ = std::make_unique<InSync>(

@@ -221,3 +221,22 @@ def test_a_kept_copy_that_may_be_the_last_one_is_set_aside():
         leader.stop()
         holder.start()
         assert eventually(lambda: any(b"precious" in path.read_bytes() for path in holder.data.glob("quarantine/*/*.log")), WITHIN)
+
+
+def test_a_single_node_keeps_a_topic_whose_name_was_taken_before_its_files_had_moved():
+    with Node(*FAST) as node:
+        node.mq("topic", "create", "t")
+        node.mq("produce", "t", input="precious\n")
+        node.stop()
+        before = shutil.copytree(node.data, node.base / "before")
+        node.start()
+        node.mq("topic", "delete", "t", "--yes")
+        node.mq("topic", "create", "t")
+        node.stop()
+        # The metadata is ahead of the partitions, as after a crash.
+        shutil.rmtree(node.data / "kept")
+        shutil.copytree(before / "t-0", node.data / "t-0")
+        shutil.copy(before / "partitions", node.data)
+        node.start()
+        node.mq("topic", "restore", "t", "--as", "back")
+        assert node.mq("consume", "back", "-e").stdout == "precious\n"
