@@ -13,7 +13,7 @@ PLAN, FOLDERS, GROUPS = "src/controller/kept_topics.cc", "src/storage/log_direct
 
 FAULTS = {
     "a replica that was not in sync counts as complete": (PLAN, " && std::ranges::count(candidates_, node) > 0;", ";"),
-    "a restore ignores missing records": (PLAN, "!complete && !request.acceptsLoss", "!complete && request.id.isZero()"),
+    "a restore ignores missing records": (PLAN, "if (count == 0) return {};", "if (count < 1000) return {};"),
     "an erasure leaves the objects": (PLAN, "std::ranges::move(tierRecordsForErasure(kept), std::back_inserter(records));", ""),
     "a lost end goes unnoticed": (FOLDERS, ".formerEnd = std::max(folder.highWatermark, folder.acknowledged)", ".formerEnd = folder.mark"),
     "open transactions stay open": ("src/replica/partition_restored.cc", "restoredEpoch_ == LeaderEpoch(0)", "restoredEpoch_ >= LeaderEpoch(0)"),

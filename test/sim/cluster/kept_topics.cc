@@ -9,6 +9,7 @@
 #include "run_to_end.h"
 #include "sim_store.h"
 #include "storage/disks.h"
+#include "tier/keys.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
 #include "wire/create_topics_request.h"
@@ -427,8 +428,9 @@ class KeptTopicRun {
     const std::string id = doomed_.id.toString();
     co_await expect("kept-erased: files are left", [&] { return !hasKeptFolder() && !hasEntry("", id); });
     co_await expect("kept-erased: objects are left", [&] {
+      const std::string folder = tier::topicPrefix(image().clusterId(), doomed_.id);
       return std::ranges::none_of(store_.objects(), [&](const auto& object) {
-        return object.first.contains(id) && object.first.ends_with(".log");
+        return object.first.starts_with(folder) && object.first.ends_with(".log");
       });
     });
     if (co_await callRoute("restore", "")) violated("kept-erased: the topic is restored");
