@@ -6,7 +6,8 @@ namespace mq::storage {
 
 class Log;
 
-// Returns true once the log starts at `below` or later, and no file has only records below it. Call it until then.
+// Returns true once the log starts at `below` or later, and has no file of a segment that ends there or before.
+// Call it until then.
 bool eraseBelow(Log& log, Offset below);
 
 }  // namespace mq::storage

@@ -255,8 +255,8 @@ bool LogStart::eraseBelow(Offset below) {
   if (start_ < below) return false;
   if (!log_.segments.empty()) {
     if (log_.segments.active().segment->base() < below && log_.locks.admits(LogOp::append)) seal();
-    const Segment& oldest = *log_.segments.begin()->second.segment;
-    if (oldest.size() > 0 && oldest.end() <= below) return false;
+    const auto oldest = log_.segments.begin();
+    if (oldest->second.segment->size() > 0 && log_.segments.endOf(oldest) <= below) return false;
   }
   const auto later = unlinks_.lower_bound(below);
   for (auto at = unlinks_.begin(); at != later; ++at) at->second->fulfill();

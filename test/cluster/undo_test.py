@@ -440,3 +440,20 @@ def test_an_erasure_does_not_wait_for_later_trims():
             erasure.result()
         assert len(list(node.data.glob("app-repartition-0/*.log*"))) <= 3
         assert not has_bytes(node.data, b"a secret")
+
+
+def test_an_erasure_ends_when_the_start_lies_in_a_gap_of_compaction():
+    with Node(*settings(log_cleaner_backoff_ms=200)) as node:
+        node.mq("topic", "create", "c", "-c", "compression.type=producer", "-c", "cleanup.policy=compact,delete",
+                "-c", "min.cleanable.dirty.ratio=0.01", "-c", "segment.bytes=1M")
+        large = "x" * 700_000
+        for key, text in [("a", large), *[("b", "old")] * 3, ("c", large), ("b", "new"), ("d", large)]:
+            node.mq("produce", "c", "-k", key, "-X", "enable.idempotence=false", input=text + "\n")
+
+        def offsets():
+            return node.mq("consume", "c", "-e", "-f", "%o").stdout
+
+        assert eventually(lambda: offsets() == "0456", WITHIN)
+        node.mq("topic", "trim", "c", "--before", "2", "--yes")
+        node.mq("topic", "erase-deleted", "c", "--yes")
+        assert offsets() == "456"
