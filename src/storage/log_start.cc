@@ -241,7 +241,9 @@ void LogStart::unlinkLater(std::vector<std::string> paths, Offset first) {
                        });
                      })
                      .then([] {},
-                           [this](kj::Exception&& reason) {
+                           [this, first](kj::Exception&& reason) {
+                             // This entry stays, so that no erasure succeeds before a start has removed the files.
+                             unlinks_.emplace(first, kj::newPromiseAndFulfiller<void>().fulfiller);
                              if (!log_.isRemoved())
                                log_.home->shard.log().warning("unlink-failed", "{}", describe(reason));
                            })

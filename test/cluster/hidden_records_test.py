@@ -249,3 +249,15 @@ def test_a_restore_from_the_store_serves_no_hidden_record(has_metadata_copy):
                 assert offsets(node, "t", *flags) == list(range(57, source.tiered_end))
             with Reader(node) as reader:
                 assert reader.wait_fetch("t", 56, wait_ms=0)[0] == OUT_OF_RANGE
+
+
+def test_an_erasure_fails_while_a_file_cannot_be_removed():
+    with Node() as node:
+        write_blocks(node, "app-repartition", 6)
+        node.mq("topic", "empty", "app-repartition", "--yes")
+        renamed = node.data / "app-repartition-0" / f"{0:020}.log.deleted"
+        assert eventually(renamed.exists, WITHIN)
+        renamed.unlink()
+        (renamed / "obstacle").mkdir(parents=True)
+        assert "has not removed its files" in node.mq("topic", "erase-deleted", "app-repartition", "--yes", check=False).stderr
+        assert "unlink-failed" in node.log_path.read_text()
