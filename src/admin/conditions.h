@@ -47,6 +47,7 @@ enum class ConditionId : uint8_t {
   controllersIncomplete,
   settingsDisagree,
   cleanupPaused,
+  balanceBlocked,
   clientStateFilling,
   diskForgotten,
   diskMoveFailed,

@@ -77,6 +77,8 @@ struct ContextOptions {
   // broker::inspectKeptLogs(). Called on the given shard.
   std::function<kj::Promise<std::vector<controller::KeptReport>>(Shard&, const TopicId&, bool spares)> inspectKept =
       nullptr;
+  // The reports of the brokers that respond. Called on the given shard.
+  std::function<kj::Promise<std::vector<controller::SpaceReport>>(Shard&)> measureBrokers = nullptr;
   // Keeps the event of a change that the metadata does not show (changes.h). Called on the given shard. May be null.
   std::function<void(Shard&, controller::Event)> record = nullptr;
 };
@@ -108,6 +110,7 @@ class Context {
   const auto& highWatermarks() const { return options_.highWatermarks; }
   const auto& checkNoGroups() const { return options_.checkNoGroups; }
   auto inspectKept(const TopicId& topic, bool spares) { return options_.inspectKept(shard_, topic, spares); }
+  auto measureBrokers() { return options_.measureBrokers(shard_); }
   security::AuditTrail& audit() { return audit_; }
   void record(controller::Event event) {
     if (options_.record) options_.record(shard_, std::move(event));

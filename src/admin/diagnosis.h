@@ -55,6 +55,7 @@ struct PartitionFacts {
   std::vector<int32_t> replicas, inSync;
   std::vector<int32_t> eligible;                    // of an offline one: who else holds all that was committed
   std::vector<int32_t> adding = {}, removing = {};  // by a reassignment
+  bool isBalancing = false;                         // the controller has begun that reassignment by itself
 };
 
 struct TopicFacts {

@@ -641,6 +641,26 @@ constexpr Setting kCluster[] = {
      .change = Change::live,
      .doc = "A broker is hot if client traffic on the partitions that it leads exceeds both this rate and 1.5 times "
             "the average of all brokers. Balancing then moves its busiest leaderships to other replicas."},
+    {.name = "balance.repair.after.ms",
+     .field = &kField<&B::balanceRepairAfterMs>,
+     .min = 1000,
+     .max = 31536000000,
+     .change = Change::live,
+     .doc = "How long a broker is down before the controller replaces its replicas; a drained broker gets 48 times as "
+            "long. The other waits of balance.mode are shares of this time. The active controller's value applies."},
+    {.name = "balance.disk.percent",
+     .field = &kField<&B::balanceDiskPercent>,
+     .min = 20,
+     .max = 100,
+     .change = Change::live,
+     .doc = "Replicas move off a broker whose logs take more than this share of the space that they can use. A repair "
+            "fills a broker up to this share, and other moves up to 10 points less."},
+    {.name = "balance.bytes.per.second",
+     .field = &kField<&B::balanceBytesPerSecond>,
+     .min = 1,
+     .change = Change::live,
+     .doc = "The rate at which a broker receives the replicas that the controller moves by itself. A replica that "
+            "falls further behind at this rate is not limited."},
 };
 
 constexpr Setting kLinks[] = {

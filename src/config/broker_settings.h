@@ -211,6 +211,9 @@ struct BrokerSettings {
   bool leaderRebalance = true;
   int32_t leaderImbalanceCheckSeconds = 300;
   int64_t leaderHotBytesPerSecond = 10485760;
+  int64_t balanceRepairAfterMs = 1800000;
+  int32_t balanceDiskPercent = 80;
+  int64_t balanceBytesPerSecond = 52428800;
 
   // Links.
   int32_t linkSyncMs = 30000;

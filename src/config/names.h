@@ -19,6 +19,10 @@ struct Names<Durability> {
   static constexpr std::array<std::string_view, 2> names = {"fsync", "page-cache"};
 };
 template <>
+struct Names<BalanceMode> {
+  static constexpr std::array<std::string_view, 3> names = {"off", "repair", "on"};
+};
+template <>
 struct Names<CompressionType> {
   static constexpr std::array<std::string_view, 7> names = {"auto",   "producer", "uncompressed", "gzip",
                                                             "snappy", "lz4",      "zstd"};

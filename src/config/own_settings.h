@@ -5,7 +5,7 @@
 namespace mq::config {
 
 inline bool isOwnTopicSetting(std::string_view name) {
-  return name == "durability" || name == "retention.policy" || name == "remote.log.recall";
+  return name == "durability" || name == "retention.policy" || name == "remote.log.recall" || name == "balance.mode";
 }
 
 inline bool isOwnTopicValue(std::string_view name, std::string_view value) {

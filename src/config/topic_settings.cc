@@ -106,6 +106,15 @@ constexpr Setting kBatches[] = {
 };
 
 constexpr Setting kReplicas[] = {
+    {.name = "balance.mode",
+     .broker = "balance.mode",
+     .field = &kField<&T::balanceMode>,
+     .change = kLive,
+     .copied = Copied::no,
+     .doc =
+         "Which replicas the controller moves by itself. repair: only those of brokers and disks that stay down. on: "
+         "it also relieves full disks, restores the spread over racks, and fills new brokers. off: none, and it "
+         "cancels its moves. The stricter one of a topic's and the active controller's value applies."},
     {.name = "min.insync.replicas",
      .broker = "min.insync.replicas",
      .field = &kField<&T::minInSyncReplicas>,
@@ -463,6 +472,7 @@ std::vector<Entry> describeTopic(const BrokerConfig& broker, const Overrides& ov
   return entries;
 }
 
+std::string_view nameOf(BalanceMode mode) { return Names<BalanceMode>::names[static_cast<size_t>(mode)]; }
 std::string_view nameOf(Durability durability) { return Names<Durability>::names[static_cast<size_t>(durability)]; }
 std::string_view nameOf(CompressionType type) { return Names<CompressionType>::names[static_cast<size_t>(type)]; }
 std::string_view nameOf(TimestampType type) { return Names<TimestampType>::names[static_cast<size_t>(type)]; }

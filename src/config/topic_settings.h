@@ -25,6 +25,9 @@ enum class CompressionType : uint8_t { autoLz4, producer, uncompressed, gzip, sn
 
 enum class TimestampType : uint8_t { createTime, logAppendTime };  // of MessageTimestampType
 
+// Which replicas the controller moves by itself. A lower value is stricter.
+enum class BalanceMode : uint8_t { off, repair, on };
+
 struct CleanupPolicy {
   bool deletes = true;    // whole segments by retention.ms and retention.bytes
   bool compacts = false;  // older records of a key
@@ -50,6 +53,7 @@ struct TopicSettings {
   int64_t timestampAfterMaxMs = 3600000;
   int32_t minInSyncReplicas = 0;  // 0: by the number of replicas; see inSyncNeeded()
   bool uncleanLeaderElection = false;
+  BalanceMode balanceMode = BalanceMode::on;
 
   int32_t segmentBytes = 1073741824;
   int64_t segmentMs = 604800000;
@@ -119,7 +123,8 @@ TopicSettings resolveTopic(const TopicSettings& defaults, const Overrides& overr
 std::vector<Entry> describeTopic(const BrokerConfig& broker, const Overrides& overrides);
 
 std::string_view nameOf(Durability durability);  // "fsync", "page-cache"
-std::string_view nameOf(CompressionType type);   // "auto", "producer", ...
-std::string_view nameOf(TimestampType type);     // "CreateTime", "LogAppendTime"
+std::string_view nameOf(BalanceMode mode);
+std::string_view nameOf(CompressionType type);  // "auto", "producer", ...
+std::string_view nameOf(TimestampType type);    // "CreateTime", "LogAppendTime"
 
 }  // namespace mq::config

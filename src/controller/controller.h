@@ -54,6 +54,7 @@ struct ControllerHealth {
   bool isOutOfSpace = false;                    // this node's metadata log cannot grow
   std::vector<std::string> settingsDisagree;    // one line for each safety setting
   std::vector<std::string> voterProblems = {};  // one line for each voter that the quorum cannot count on
+  std::vector<std::string> blockedMoves = {};   // why a repair or the relief of a disk cannot go on
 };
 
 // What this node's replica of the metadata is waiting for. A value stays the same until that wait makes progress.

@@ -178,6 +178,7 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
   partition.replicas = target;
   partition.adding.clear();
   partition.removing.clear();
+  partition.moveGoal = metadata::MoveGoal::none;
   PartitionRules fewer = rules;
   fewer.minInSync = std::min(rules.minInSync, target.size());
   setInSync(partition, partition.isr, fewer);

@@ -28,6 +28,7 @@ std::string_view brokenInvariantOf(const metadata::Partition& partition) {
   const auto isInSync = occursIn(partition.isr), isEligible = occursIn(partition.eligibleLeaders);
   const std::vector<NodeId>& unverified = partition.unverified.stored();
   if (any_of(partition.adding, occursIn(partition.removing))) return "a replica is both added and removed";
+  if (partition.moveGoal != metadata::MoveGoal::none && partition.adding.empty()) return "a goal has no reassignment";
   if (any_of(partition.isr, isEligible)) return "a replica is both in sync and eligible";
   if (!all_of(unverified, [&](NodeId node) { return isInSync(node) || isEligible(node); }))
     return "an unverified replica is no candidate";

@@ -32,6 +32,8 @@ class Peers {
   // The leader may be this node. It returns those that are ready. One whose process has ended cannot prepare
   // anything, and counts as ready.
   virtual kj::Promise<std::vector<HandOver>> prepareHandOvers(NodeId, const std::vector<HandOver>& all) { return all; }
+  // The broker may be this node. It fails within seconds if the broker is silent.
+  virtual kj::Promise<Result<SpaceReport>> measure(NodeId) { return Result<SpaceReport>(Error::brokerNotAvailable); }
   // A response in the form in which it travels between nodes. Both may throw kj::Exception.
   virtual Buffer encode(const Result<Answered>& answer) const = 0;
   virtual Result<Answered> decode(Bytes answer) const = 0;

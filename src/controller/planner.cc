@@ -142,14 +142,25 @@ Result<void> checkReplicas(const Placement& placement, const std::vector<NodeId>
   return {};
 }
 
-// A release that lacks these settings would refuse every later change of the brokers' settings.
-void unsetRestoreSettings(const Image& image, std::vector<Record>& records) {
-  std::vector<ConfigResource> resources = {{ResourceType::broker, ""}};
-  for (const auto& [id, broker] : image.brokers())
-    resources.push_back({ResourceType::broker, fmt::to_string(id.value())});
-  for (const ConfigResource& resource : resources)
-    for (const auto& [name, value] : *image.configs(resource))
-      if (name.starts_with("log.restore.")) records.push_back(configRecord(resource, name, std::nullopt));
+// A release that lacks these settings would refuse every later change of the resource's settings.
+void unsetLevelSixSettings(const Image& image, std::vector<Record>& records) {
+  for (const auto& [resource, configs] : image.allConfigs()) {
+    if (resource.type != ResourceType::broker && resource.type != ResourceType::topic) continue;
+    for (const auto& [name, value] : *configs)
+      if (name.starts_with("log.restore.") || name.starts_with("balance."))
+        records.push_back(configRecord(resource, name, std::nullopt));
+  }
+}
+
+Result<void> checkNoOwnMoves(const Image& image) {
+  for (const auto& [name, topic] : image.topics())
+    for (const metadata::PartitionRef& partition : topic->partitions)
+      if (partition->moveGoal != metadata::MoveGoal::none)
+        return failure(Error::invalidUpdateVersion,
+                       "The controller is moving replicas of the topic {}. Set balance.mode=off for all brokers, and "
+                       "try again once no reassignment is left.",
+                       name);
+  return {};
 }
 
 Failure nameCollision(std::string_view name, std::string_view other) {
@@ -628,8 +639,13 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
     if (wish.name == metadata::kClusterVersion && wish.level < metadata::kClusterVersionRestore) {
       if (Result<void> empty = checkNothingKept(now.image); !empty) return {empty.failure(), {}};
       std::ranges::move(recordsForgettingHidden(now.image), std::back_inserter(plan.records));
-      unsetRestoreSettings(now.image, plan.records);
+      if (Result<void> still = checkNoOwnMoves(now.image); !still) return {still.failure(), {}};
+      unsetLevelSixSettings(now.image, plan.records);
     }
+    // Until this level, no replica has moved by itself. So an upgraded cluster only repairs, unless it is told more.
+    if (wish.name == metadata::kClusterVersion && wish.level >= metadata::kClusterVersionBalance &&
+        now.image.level(wish.name) < metadata::kClusterVersionBalance && !effective(now.image).isSet("balance.mode"))
+      plan.records.push_back(configRecord({ResourceType::broker, ""}, "balance.mode", "repair"));
     plan.records.push_back(metadata::FeatureRecord{wish.name, wish.level, {}});
   }
   if (!plan.records.empty() && now.space == Space::none) return {noSpace(), {}};

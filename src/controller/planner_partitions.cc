@@ -313,12 +313,14 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     next.replicas = back;
     next.adding.clear();
     next.removing.clear();
+    next.moveGoal = metadata::MoveGoal::none;
     Elections::setInSync(next, isr, rules);
     if (next.leader != kNoNode && !has(back, next.leader)) Elections::setLeader(next, kNoNode);
     Elections::elect(next, alive, rules);
     return {};
   };
-  auto reassign = [&](Partition& next, const std::vector<NodeId>& target, const PartitionRules& rules) -> Result<void> {
+  auto reassign = [&](Partition& next, const std::vector<NodeId>& target, metadata::MoveGoal goal,
+                      const PartitionRules& rules) -> Result<void> {
     const std::vector<NodeId> present = originalReplicas(next);
     if (target.empty()) return failure(Error::invalidReplicaAssignment, "The replica list is empty.");
     std::set<NodeId> seen;
@@ -350,6 +352,7 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     next.replicas = all;
     next.adding = adding;
     next.removing = removing;
+    next.moveGoal = adding.empty() ? metadata::MoveGoal::none : goal;
     Elections::setInSync(next, isr, rules);
     if (next.leader != kNoNode && !has(all, next.leader)) Elections::setLeader(next, kNoNode);
     Elections::elect(next, alive, rules);
@@ -368,7 +371,8 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
       if (now.space != Space::plenty && asked.replicas) return noSpace();
       Partition next = *present;
       PartitionRules rules = elections.rulesOf(*topic, next.replicationFactor());
-      if (auto ok = asked.replicas ? reassign(next, *asked.replicas, rules) : cancel(next, rules); !ok) return ok;
+      if (auto ok = asked.replicas ? reassign(next, *asked.replicas, asked.goal, rules) : cancel(next, rules); !ok)
+        return ok;
       if (auto ok = checkHandOver(now.prepared, {topic->id, key.second}, *present, next.leader); !ok) return ok;
       return keepDecision(decided, *topic, key.second, std::move(next));
     };

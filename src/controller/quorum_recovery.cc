@@ -156,6 +156,10 @@ QuorumRecovery planQuorumRecovery(const RaftLog& log, int64_t seenTerm, Prng& ra
   // A lost change may have raised a retention.
   changes.emplace_back(metadata::ConfigRecord{
       static_cast<int8_t>(metadata::ResourceType::broker), "", "log.cleanup.paused", "true", {}});
+  // It may also have moved replicas, and the brokers that are gone must not be replaced before an operator has looked.
+  if (image->level(metadata::kClusterVersion) >= metadata::kClusterVersionBalance)
+    changes.emplace_back(
+        metadata::ConfigRecord{static_cast<int8_t>(metadata::ResourceType::broker), "", "balance.mode", "off", {}});
   // The former voters regain their votes when they return. A single one would only make a quorum of two.
   if (recovery.formerVoters.size() > 1)
     for (NodeId voter : recovery.formerVoters)

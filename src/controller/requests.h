@@ -381,7 +381,8 @@ struct ElectLeadersResponse {
 struct AlterReassignmentsRequest {
   struct Partition {
     TopicPartition partition;
-    std::optional<std::vector<NodeId>> replicas;  // none: cancels the one under way
+    std::optional<std::vector<NodeId>> replicas;         // none: cancels the one under way
+    metadata::MoveGoal goal = metadata::MoveGoal::none;  // only the controller sets it; it does not travel
   };
   std::vector<Partition> partitions;
   bool mayChangeFactor = true;
@@ -392,6 +393,40 @@ struct AlterReassignmentsResponse {
     Result<void> result;
   };
   std::vector<Partition> partitions;
+};
+
+// The space of a broker's online disks. What is kept for a restore counts as free.
+struct SpaceReport {
+  struct Replica {
+    TopicIdPartition id;
+    int64_t bytes = 0;  // local ones, with the hidden records
+  };
+  NodeId broker = kNoNode;
+  int64_t logBytes = 0;
+  int64_t freeBytes = 0;      // above disk.free.min.bytes
+  int64_t diskFreeBytes = 0;  // of the disk with the most
+  int64_t spareBytes = 0;     // what it can take before something that is kept must go
+  std::vector<Replica> replicas = {};
+};
+
+// What the controller moves by itself (balancer.h). With balance.mode=off, what it would move.
+struct DescribeBalanceRequest {};
+struct BalanceStatus {
+  struct Move {
+    TopicPartition partition;
+    metadata::MoveGoal goal = metadata::MoveGoal::none;
+    NodeId from = kNoNode, to = kNoNode;
+    int64_t bytes = 0;
+    bool isRunning = false;  // otherwise it is a preview
+  };
+  struct Note {
+    metadata::MoveGoal goal = metadata::MoveGoal::none;  // none: it is about all goals
+    std::string text;
+    bool isBlocked = false;  // it waits for an operator
+  };
+  std::string mode;
+  std::vector<Note> notes = {};
+  std::vector<Move> moves = {};
 };
 
 struct UnregisterBrokerRequest {
@@ -522,17 +557,18 @@ struct AlterLinkRequest {
 
 // All of them as one, for the way to the controller of another node.
 struct AllocateProducerIdsRequest {};
-using Request = std::variant<CreateTopicsRequest, DeleteTopicsRequest, CreatePartitionsRequest, AlterConfigsRequest,
-                             UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
-                             BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
-                             UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest,
-                             WithdrawReplicasRequest, NodeSettings, AlterTierRequest, RestoreTopicRequest,
-                             AlterSecurityRequest, AlterLinkRequest, AlterHiddenRequest, RestoreRecordsRequest,
-                             EraseRecordsRequest, RestoreKeptTopicRequest, EraseKeptTopicsRequest>;
+using Request =
+    std::variant<CreateTopicsRequest, DeleteTopicsRequest, CreatePartitionsRequest, AlterConfigsRequest,
+                 UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
+                 BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
+                 UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest, WithdrawReplicasRequest,
+                 NodeSettings, AlterTierRequest, RestoreTopicRequest, AlterSecurityRequest, AlterLinkRequest,
+                 AlterHiddenRequest, RestoreRecordsRequest, EraseRecordsRequest, RestoreKeptTopicRequest,
+                 EraseKeptTopicsRequest, DescribeBalanceRequest>;
 using Response =
     std::variant<CreateTopicsResponse, DeleteTopicsResponse, CreatePartitionsResponse, AlterConfigsResponse,
                  EnsureTopicsResponse, ProducerIdBlock, RegisteredBroker, BrokerState, AlterPartitionsResponse,
-                 ElectLeadersResponse, AlterReassignmentsResponse, QuorumState, AlterSecurityResponse,
+                 ElectLeadersResponse, AlterReassignmentsResponse, QuorumState, AlterSecurityResponse, BalanceStatus,
                  std::monostate>;  // done, there is nothing more to say
 
 // A response, and the entry of the metadata log whose image shows it. Refused as a whole: notController (nothing was
@@ -565,6 +601,7 @@ struct NodeStatus {
   bool isOutOfSpace = false;                    // its metadata log cannot grow
   std::vector<std::string> voterProblems = {};  // from the active controller: ControllerHealth::voterProblems
   int16_t shareVersionMax = 0, streamsVersionMax = 0;
+  std::vector<std::string> blockedMoves = {};  // from the active controller, like voterProblems
 };
 
 // A node that is no member yet wants the metadata log. The leader makes it an observer; any other node answers with who

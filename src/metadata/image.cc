@@ -38,6 +38,8 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->absentDirectories = decodeAbsentDirectories(from.absentDirectories);
   partition->away = toNodes(from.away);
   partition->restoredEpoch = LeaderEpoch(from.restoredEpoch);
+  partition->moveGoal =
+      static_cast<MoveGoal>(std::clamp<int8_t>(from.moveGoal, 0, std::to_underlying(MoveGoal::spread)));
   const std::vector<int64_t>& cuts = from.cutHidden;
   for (size_t i = 0; i + 3 <= cuts.size(); i += 3)
     partition->cutHidden.push_back(
@@ -200,6 +202,11 @@ WallMs KeptTopic::expiry(int64_t windowMs) const {
 
 bool Image::wasDeleted(const TopicId& id) const {
   return std::find(deletedTopics_->begin(), deletedTopics_->end(), id) != deletedTopics_->end();
+}
+
+std::string_view nameOf(MoveGoal goal) {
+  constexpr std::string_view kNames[] = {"none", "repair", "disk", "racks", "spread"};
+  return kNames[std::to_underlying(goal)];
 }
 
 std::string metricName(std::string_view topic) {
@@ -544,6 +551,7 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.eligibleLeaders = toNumbers(from.eligibleLeaders);
   record.lastKnownEligible = toNumbers(from.lastKnownEligible);
   record.adding = toNumbers(from.adding);
+  record.moveGoal = static_cast<int8_t>(from.moveGoal);
   record.removing = toNumbers(from.removing);
   record.unverified = toNumbers(from.unverified.stored());
   record.diverged = toNumbers(from.diverged);

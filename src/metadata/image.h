@@ -29,6 +29,10 @@
 
 namespace mq::metadata {
 
+// Why the controller has begun a reassignment by itself, the most urgent first. The numbers are stored.
+enum class MoveGoal : uint8_t { none, repair, disk, racks, spread };
+std::string_view nameOf(MoveGoal goal);
+
 struct Partition {
   std::vector<NodeId> replicas;  // in order of preference; the first one is the preferred leader
   std::vector<NodeId> isr;
@@ -50,6 +54,7 @@ struct Partition {
   std::vector<NodeId> away = {};
   LeaderEpoch restoredEpoch{0};           // the first one after the topic's last restore; 0: it was never deleted
   std::vector<CutHidden> cutHidden = {};  // oldest first
+  MoveGoal moveGoal = MoveGoal::none;     // of the reassignment under way
 
   bool isAway(NodeId node) const { return std::find(away.begin(), away.end(), node) != away.end(); }
   // Those that are being added do not count: a reassignment changes it only when all its replicas are in sync.
@@ -91,6 +96,7 @@ struct Feature {
 inline constexpr char kClusterVersion[] = "cluster.version";
 inline constexpr int16_t kClusterVersionMin = 5, kClusterVersionMax = 6;
 inline constexpr int16_t kClusterVersionRestore = 6;  // deleted topics and records are kept
+inline constexpr int16_t kClusterVersionBalance = 6;  // the controller moves replicas, and enforces limits
 // Level 1: share groups. Level 2: their dead letters.
 inline constexpr char kShareVersion[] = "share.version";
 inline constexpr int16_t kShareVersionDeadLetters = 2;
@@ -127,13 +133,14 @@ struct Broker {
 };
 using BrokerRef = std::shared_ptr<const Broker>;
 
-// Kafka's numbers, except those from 64 on, which clients cannot alter.
+// Kafka's numbers below 48. Clients cannot alter those from 64 on.
 enum class ResourceType : int8_t {
   topic = 2,
   broker = 4,
   brokerLogger = 8,
   clientMetrics = 16,
   group = 32,
+  limit = 48,      // on the topics whose names begin with the resource's name; see controller/topic_limits.h
   nodeFile = 64,   // the safety settings that a node was started with
   lostVote = 65,   // the node was a voter and has returned with a new disk
   unsynced = 66,   // see controller/unsynced_brokers.h

@@ -39,6 +39,7 @@ std::string printPartition(const Partition& p) {
   if (!p.away.empty()) text += " away=" + numbers(p.away);
   if (!p.adding.empty()) text += " adding=" + numbers(p.adding);
   if (!p.removing.empty()) text += " removing=" + numbers(p.removing);
+  if (p.moveGoal != MoveGoal::none) text += fmt::format(" moveGoal={}", nameOf(p.moveGoal));
   if (p.restoredEpoch > LeaderEpoch(0)) text += fmt::format(" restoredEpoch={}", p.restoredEpoch);
   return text;
 }

@@ -31,6 +31,7 @@ class Fetcher {
     uint32_t bytesMax;
     Duration backoff;
     Throttle& throttle;
+    Throttle& balanceThrottle;
     DiskShare& diskShare;
     Duration lagMax;
   };
@@ -75,6 +76,7 @@ class Fetcher {
   void name(Line& line, const TopicIdPartition& id);
   void nameLater(const TopicIdPartition& id);
   void nameWhenPaid(const TopicIdPartition& id);
+  Throttle* throttleOf(const TopicIdPartition& id) const;  // null: none applies now
   Co<void> releaseThrottled();
   void reportLater(Line& line);
   void sendReports(uint32_t shard);

@@ -66,6 +66,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   leaderEpoch_ = assignment.leaderEpoch;
   replicas_ = assignment.replicas;
   adding_ = assignment.adding;
+  isBalancing_ = assignment.moveGoal != metadata::MoveGoal::none;
   restoredEpoch_ = assignment.restoredEpoch;
   hidden_.setCuts(assignment.cutHidden);
   // A follower that is no longer in sync or eligible is checked for a missed recall at its next fetch.
@@ -115,8 +116,12 @@ bool Partition::mayBeAwaited(NodeId replica) const {
   return followers().counts(replica) || followers().isCaughtUp(replica);
 }
 
+bool Partition::isBalancingTo(NodeId replica) const {
+  return isBalancing_ && std::ranges::count(adding_, replica) > 0 && !mayBeAwaited(replica);
+}
+
 bool Partition::isThrottled(NodeId replica) const {
-  if (mayBeAwaited(replica)) return false;
+  if (mayBeAwaited(replica) || isBalancingTo(replica)) return false;
   const auto& listed = replica == self_ ? settings_.followerThrottledReplicas : settings_.leaderThrottledReplicas;
   auto namesUs = [us = fmt::format("{}:{}", name_.partition, self_)](const auto& item) {
     return item == "*" || item == us;

@@ -283,6 +283,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   bool mayBeAwaited(NodeId replica) const;
   // Whether the bytes for that replica, this one or one that it leads, count against this node's Throttle.
   bool isThrottled(NodeId replica) const;
+  bool isBalancingTo(NodeId replica) const;  // the controller has begun a move to it, and it is not in sync yet
 
   bool waitsForDisk() { return log_ != nullptr && !log_->admitsAppends(); }
   DiskIndex disk() const { return log_ != nullptr ? log_->disk() : kHomeDisk; }
@@ -429,6 +430,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   LeaderEpoch restoredEpoch_{0};  // see metadata::Partition
   std::vector<NodeId> replicas_;
   std::vector<NodeId> adding_;
+  bool isBalancing_ = false;
   bool isInSync_ = false;
   bool hasFailedToTruncate_ = false;
   size_t inSyncCount_ = 0;

@@ -94,6 +94,7 @@ void Partitions::connect(Peers peers) {
                          .bytesMax = static_cast<uint32_t>(settings.replicaFetchBytesMax),
                          .backoff = backoff,
                          .throttle = peers_.throttles->follower,
+                         .balanceThrottle = peers_.throttles->balance,
                          .diskShare = peers_.throttles->catchUp,
                          .lagMax = durationOfMs(settings.replicaLagMaxMs)},
         find);
@@ -207,6 +208,7 @@ void Partitions::followHidden(const metadata::Delta& delta) {
 void Partitions::tuneThrottles() {
   peers_.throttles->leader.setRate(config_.settings().leaderThrottledRate);
   peers_.throttles->follower.setRate(config_.settings().followerThrottledRate);
+  peers_.throttles->balance.setRate(config_.settings().balanceBytesPerSecond);
   peers_.throttles->catchUp.setPercent(config_.settings().catchUpDiskPercent);
 }
 

@@ -95,6 +95,7 @@ class DiskShare {
 
 struct Throttles {
   Throttle leader, follower;
+  Throttle balance;  // in place of both, for the moves that the controller has begun
   DiskShare catchUp;
 };
 
