@@ -109,6 +109,28 @@ class Fleet:
         if leaders(self.topics) & {victim, -1}:
             self.failures.append(f"some partitions of broker {victim} have no new leader")
 
+    def repair(self, delay_seconds: int = 30) -> None:
+        def layout() -> list[list[int]]:
+            found = read_metadata(witness.port, self.topics, PATIENCE_SECONDS)[2]
+            return [row["replicas"] for rows in found.values() for row in rows.values()]
+
+        def is_empty() -> bool:
+            return witness.mq("broker", "check-empty", str(victim), check=False).returncode == 0
+
+        victim = max(self.cluster.serving)
+        witness = self.cluster.any(but=[victim])
+        self.command("config", "set", "--all-brokers", f"balance.repair.after.ms={delay_seconds}s")
+        self.cluster[victim].kill()
+        time.sleep(delay_seconds)
+        with self.stage("a dead broker, from its delay to its repair"):
+            wait_for("the repair", is_empty, 2)
+        repaired = layout()
+        if any(len(replicas) != 3 or len({broker % 3 for broker in replicas}) != 3 for replicas in repaired):
+            self.failures.append("after the repair, a partition lacks three replicas in three racks")
+        time.sleep(2 * delay_seconds)
+        if layout() != repaired:
+            self.failures.append("replicas move after the repair")
+
     def commit(self, group: str, offsets: bytes) -> bool:
         """False if the group's coordinator is not ready yet."""
         with Client(self.cluster.any().port, PATIENCE_SECONDS) as client:
@@ -136,7 +158,7 @@ class Fleet:
         self.idle("idle with offsets", 20)
         print(f"  {(sum(self.memory()) - before) / count:.0f} bytes of memory for each offset")
 
-    def run(self, offsets: int) -> None:
+    def run(self, offsets: int, repairs: bool) -> None:
         print(f"{'stage':42}{'seconds':>9}{'cores':>7}{'total MB':>10}{'largest MB':>12}")
         with self.stage(f"form a cluster of {len(self.cluster.serving)} brokers"):
             self.start()
@@ -162,6 +184,8 @@ class Fleet:
             self.start()
         if (elections := len(self.logged('"event":"controller-leads"'))) > 2:
             self.failures.append(f"two starts of the cluster took {elections} elections of a controller")
+        if repairs:
+            self.repair()
 
 
 def main() -> None:
@@ -170,6 +194,7 @@ def main() -> None:
     parser.add_argument("--topics", type=int, default=300)
     parser.add_argument("--partitions", type=int, default=100, help="of each topic, with three replicas")
     parser.add_argument("--offsets", type=int, default=10_000_000, help="committed offsets, in groups of 10,000")
+    parser.add_argument("--no-repair", action="store_true", help="leave out the last stage, for a release that repairs nothing")
     options = parser.parse_args()
     if options.brokers < 3 or min(options.topics, options.partitions) < 1:
         parser.error("the cluster needs at least three brokers, one topic and one partition")
@@ -179,7 +204,7 @@ def main() -> None:
             cluster[number].arguments += ["--set", f"broker.rack=zone-{number % 3}"]
         fleet = Fleet(cluster, options.topics, options.partitions)
         try:
-            fleet.run(options.offsets)
+            fleet.run(options.offsets, not options.no_repair and options.brokers >= 6)
         finally:
             warnings = collections.Counter(fleet.logged(r'"level":"(?:warning|error)","event":"([\w-]+)"'))
             for node in fleet.running():

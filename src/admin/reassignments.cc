@@ -37,7 +37,7 @@ Co<Result<controller::AlterReassignmentsResponse>> alterReassignments(Context& c
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed)
     co_return allowed.failure();
   std::map<TopicPartition, std::string> targets;
-  for (const auto& [partition, replicas] : request.partitions)
+  for (const auto& [partition, replicas, goal] : request.partitions)
     targets[partition] = replicas ? fmt::format("to replicas {}", fmt::join(*replicas, ",")) : "cancelled";
   auto answered = co_await context.controllerFor(principal).within(timeoutMs).ask(std::move(request));
   if (!answered) {

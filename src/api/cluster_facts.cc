@@ -46,7 +46,7 @@ admin::TopicFacts factsOfTopic(const metadata::Topic& topic, int32_t minInSync) 
     const metadata::Partition& partition = *topic.partition(index);
     facts.partitions.push_back({index, partition.leader.value(), plainIds(partition.replicas), plainIds(partition.isr),
                                 plainIds(partition.eligibleLeaders), plainIds(partition.adding),
-                                plainIds(partition.removing)});
+                                plainIds(partition.removing), partition.moveGoal != metadata::MoveGoal::none});
   }
   return facts;
 }

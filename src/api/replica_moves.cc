@@ -53,7 +53,8 @@ admin::ClusterLayout layoutOf(const metadata::Image& image, const std::vector<me
       const metadata::Partition& state = *topic->partition(index);
       const bool isMoving = !state.adding.empty() || !state.removing.empty();
       layout.add({topic->name, index},
-                 {brokerNumbers(state.replicas), brokerNumbers(state.isr), state.leader.value(), isMoving},
+                 {brokerNumbers(state.replicas), brokerNumbers(state.isr), state.leader.value(), isMoving,
+                  state.moveGoal != metadata::MoveGoal::none ? state.adding.front().value() : -1},
                  brokerNumbers(state.removing));
     }
   }

@@ -5,6 +5,7 @@
 #include "admin/context.h"
 #include "admin/plans/moves.h"
 #include "api/route.h"
+#include "controller/balancer.h"
 #include "controller/requests.h"
 
 namespace mq::api {
@@ -17,10 +18,17 @@ Json summaryOf(const admin::ClusterLayout& layout, const admin::Assignment& chan
 Co<Result<controller::QuorumState>> prepareMoves(Call& call);
 
 // Calls `decide` with the layout of `topics`. A search for replicas can take seconds, so it needs the background pool.
+// It also needs the sizes of measureBrokers().
 template <class Decide>
-auto decideOnLayout(Call& call, Pool pool, std::vector<metadata::TopicRef> topics, Decide decide) {
-  return call.context.shard().run(pool, [image = call.context.feed().image(), topics = std::move(topics),
-                                         decide = std::move(decide)] { return decide(layoutOf(*image, topics)); });
+auto decideOnLayout(Call& call, Pool pool, std::vector<metadata::TopicRef> topics, Decide decide,
+                    std::vector<controller::SpaceReport> reports = {}) {
+  return call.context.shard().run(
+      pool, [image = call.context.feed().image(), topics = std::move(topics), reports = std::move(reports),
+             percent = call.context.settings().balanceDiskPercent, decide = std::move(decide)] {
+        admin::ClusterLayout layout = layoutOf(*image, topics);
+        layout.sizes = controller::sizesOf(*image, reports, percent);
+        return decide(layout);
+      });
 }
 
 // Changes `settings` of `resource`, if there are any, and starts the moves. It changes nothing in a dry run, or if the

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "admin/plans/disk_moves.h"
+#include "controller/dynamic_config.h"
 #include "replica/partitions.h"
 
 namespace mq::broker {
@@ -82,6 +83,52 @@ Co<Result<std::vector<int64_t>>> localLogSizes(NodeParts& node, std::vector<repl
   for (const replica::CopyRequest& log : logs)
     sizes.push_back(own.contains(log.id) ? static_cast<int64_t>(own.at(log.id).bytesFrom) : -1);
   co_return sizes;
+}
+
+Co<Result<controller::SpaceReport>> measureSpace(NodeParts& node) {
+  if (node.phase != Phase::serving)
+    co_return failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node.id);
+  const std::vector<storage::ReplicaOnDisk> replicas = co_await node.disks->replicas();
+  std::map<DiskIndex, uint64_t> hidden;
+  for (uint32_t i = 0; i < node.partitions.size(); ++i) {
+    const auto part =
+        co_await node.first.call(i, [partitions = node.partitions[i]] { return partitions->hiddenBytes(); });
+    for (const auto& [disk, bytes] : part) hidden[disk] += bytes;
+  }
+  const int32_t keptUpTo =
+      controller::configOf(node.id, node.options.config, *node.controller->image()).settings().restoreDiskPercent;
+  controller::SpaceReport report{.broker = node.id};
+  struct FileSystemRoom {
+    int64_t free = 0, kept = 0, spare = 0;
+  };
+  std::map<std::pair<uint64_t, DiskIndex>, FileSystemRoom> rooms;
+  std::set<DiskIndex> online;
+  for (const storage::DiskStatus& disk : node.disks->status()) {
+    if (disk.state != storage::DiskState::online) continue;
+    online.insert(disk.index);
+    report.logBytes -= static_cast<int64_t>(hidden[disk.index]);
+    if (!disk.isConfigured) continue;
+    FileSystemRoom& room = rooms[{disk.fileSystem, disk.fileSystem == 0 ? disk.index : DiskIndex(0)}];
+    const auto available = static_cast<int64_t>(std::min<uint64_t>(disk.usage.availableBytes, INT64_MAX >> 8));
+    room.free = available - static_cast<int64_t>(disk.floorBytes);
+    room.kept += static_cast<int64_t>(disk.keptBytes + hidden[disk.index]);
+    room.spare = available - static_cast<int64_t>(disk.usage.totalBytes / 100) * (100 - keptUpTo);
+  }
+  bool keepsAny = false;
+  for (const auto& [key, room] : rooms) {
+    report.freeBytes += std::max<int64_t>(room.free + room.kept, 0);
+    report.diskFreeBytes = std::max(report.diskFreeBytes, room.free + room.kept);
+    report.spareBytes += std::max<int64_t>(room.spare, 0);
+    keepsAny |= room.kept > 0;
+  }
+  if (!keepsAny) report.spareBytes = INT64_MAX;
+  for (const storage::ReplicaOnDisk& replica : replicas) {
+    if (replica.isPlaced && !online.contains(replica.disk)) continue;
+    report.replicas.push_back({replica.id, static_cast<int64_t>(replica.bytes)});
+    report.logBytes += static_cast<int64_t>(replica.bytes);
+  }
+  report.logBytes = std::max<int64_t>(report.logBytes, 0);
+  co_return report;
 }
 
 Co<void> relieveFullDisks(NodeParts& node) {

@@ -48,6 +48,7 @@ void reportCluster(const controller::Controller& replica, NodeId self, Condition
   const metadata::Image& image = *replica.image();
   reportSharedAddresses(image, report);
   for (const std::string& line : health.voterProblems) report.add(ConditionId::voterUnavailable, "{}", line);
+  for (const std::string& line : health.blockedMoves) report.add(ConditionId::balanceBlocked, "{}", line);
   if (replica.vitals().pace >= controller::Pace::slow)
     report.add(ConditionId::nodeStalled, "node {}: {}", self, replica.vitals().cause);
   for (const auto& [id, broker] : image.brokers()) {

@@ -100,6 +100,9 @@ class ReplicationModule final : public Module {
     if (node_.neighbours)
       node_.neighbours->setOwnLeaders(
           [this](const auto& all) -> kj::Promise<HandOvers> { return prepareHandOvers(all); });
+    if (node_.neighbours)
+      node_.neighbours->setOwnMeasure(
+          [this]() -> kj::Promise<Result<controller::SpaceReport>> { return measureSpace(node_); });
     node_.peerHandlers.on(peer::kCopy, [this](const replica::CopyRequest& request) {
       const uint32_t owner = shards_[0]->partitions.shardOf(request.id);
       return node_.first.call(owner, [shard = shards_[owner], request] { return shard->partitions.copy(request); });

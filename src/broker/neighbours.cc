@@ -55,6 +55,7 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
           return Result<peer::ReadyHandOvers>(ready.size() == count ? peer::ReadyHandOvers() : std::move(ready));
         });
   });
+  handlers.on(peer::kMeasure, [this](const std::monostate&) { return measure(self_.node); });
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
 }
 
@@ -80,6 +81,15 @@ kj::Promise<std::vector<controller::HandOver>> Neighbours::prepareHandOvers(
         if (result) return result->value_or(handOvers);
         return refusedAt(leader) ? handOvers : std::vector<controller::HandOver>();
       });
+}
+
+kj::Promise<Result<controller::SpaceReport>> Neighbours::measure(NodeId broker) {
+  constexpr Duration kMeasuredWithin = 5s;
+  using Report = Result<controller::SpaceReport>;
+  if (broker != self_.node) return call(peer::kMeasure, broker, std::monostate(), kMeasuredWithin);
+  if (!measureHere_) return Report(Error::brokerNotAvailable);
+  return measureHere_().exclusiveJoin(
+      first_.after(kMeasuredWithin).then([] { return Report(Error::requestTimedOut); }));
 }
 
 void Neighbours::setCluster(const Uuid& cluster) {

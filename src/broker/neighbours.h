@@ -31,6 +31,8 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   using PrepareHandOvers =
       std::function<kj::Promise<std::vector<controller::HandOver>>(const std::vector<controller::HandOver>&)>;
   void setOwnLeaders(PrepareHandOvers prepare) { prepareHere_ = std::move(prepare); }  // of a node that is a broker
+  using Measure = std::function<kj::Promise<Result<controller::SpaceReport>>()>;
+  void setOwnMeasure(Measure measure) { measureHere_ = std::move(measure); }  // likewise
   void setCluster(const Uuid& cluster);
   // A broker that has just started may be unable to resolve this broker's name. A greeting shows it the host.
   void greetNewBrokers(const metadata::Image& image, const metadata::Delta& delta);
@@ -46,6 +48,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
                                                 controller::SignedTicket ticket) override;
   kj::Promise<std::vector<controller::HandOver>> prepareHandOvers(
       NodeId leader, const std::vector<controller::HandOver>& handOvers) override;
+  kj::Promise<Result<controller::SpaceReport>> measure(NodeId broker) override;
   Buffer encode(const Result<controller::Answered>& answer) const override;
   Result<controller::Answered> decode(Bytes answer) const override;
   std::optional<Uuid> directoryOf(NodeId node) const override;
@@ -91,6 +94,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   controller::Controller* controller_ = nullptr;
   std::unique_ptr<peer::Server> server_;
   PrepareHandOvers prepareHere_;
+  Measure measureHere_;
   Tasks tasks_;
 };
 

@@ -53,6 +53,7 @@ ActiveController::ActiveController(Shard& shard, const ControllerOptions& option
       peers_(peers),
       planner_({options.node, options.config, options.producerIdBlock}),
       sessions_(options.node, peers, std::chrono::milliseconds(settings_.brokerSessionTimeoutMs)),
+      balancer_(shard, planner_, local.image(), peers),
       members_(shard, *this),
       tasks_(shard.log(), "controller") {}
 
@@ -89,6 +90,7 @@ void ActiveController::beginLeading(int64_t term) {
   if (peers_) shard_.log().info("controller-leads", "node {} is the active controller in term {}", options_.node, term);
   tasks_.add(watch(term));
   if (peers_) tasks_.add(moveLeaders(term));
+  if (peers_) tasks_.add(moveReplicas(term));
   local_.wake();
 }
 
@@ -275,6 +277,7 @@ std::optional<Applied> ActiveController::takeDecided(const raft::Entry& entry) {
 }
 
 void ActiveController::wakeCommitted() {
+  balancer_.observe();
   const int64_t offset = local_.image()->offset();
   for (auto at = undecided_.begin(); at != undecided_.end() && at->first <= offset; at = undecided_.erase(at))
     at->second->fulfill(true);
@@ -360,6 +363,13 @@ Co<void> ActiveController::moveLeaders(int64_t term) {
   }
 }
 
+Co<void> ActiveController::moveReplicas(int64_t term) {
+  const auto commit = [this](std::function<Plan<std::monostate>(Now)> decision) {
+    return decide(std::move(decision)).then([](const Result<Answered>& answer) { return answer.has_value(); });
+  };
+  co_await balancer_.run({[this, term] { return leadsIn_ == term && isLeading_ && !local_.isStopping(); }, commit});
+}
+
 // The limit keeps an election and a session together below the 30 s for which clients wait by default.
 int ActiveController::timeoutFactor() const { return std::min(shard_.timeoutFactor(), 3); }
 
@@ -440,11 +450,17 @@ struct ActiveController::Dispatch {
   Answer operator()(const RestoreTopicRequest& r) const { return plan(&Planner::restoreTopic, r); }
   Answer operator()(const ElectLeadersRequest& r) const { return self.electLeaders(r, ticket); }
   Answer operator()(const AlterReassignmentsRequest& r) const {
-    return plan(&Planner::alterReassignments, r, Leaders::handOver);
+    auto decision = [&office = self, &r](Now now) {
+      auto made = office.planner_.alterReassignments(now, r);
+      office.balancer_.noteRequest(made.response, r);
+      return made;
+    };
+    return self.decide(decision, ticket, Leaders::handOver);
   }
   Answer operator()(const UnregisterBrokerRequest& r) const { return plan(&Planner::unregisterBroker, r); }
   Answer operator()(const ChangeVoterRequest& r) const { return self.changeVoter(r); }
   Answer operator()(const DescribeQuorumRequest&) const { return self.describeQuorum(); }
+  Answer operator()(const DescribeBalanceRequest&) const { return self.describeBalance(); }
 
   template <class Planned, class Asked>
   Answer plan(Plan<Planned> (Planner::*method)(Now, const Asked&) const, const Asked& request,
@@ -502,6 +518,11 @@ Co<Result<Answered>> ActiveController::describeQuorum() {
   if (!co_await committedUpTo(decided_->offset()))
     co_return failure(Error::notController, "node {} is no longer the active controller", options_.node);
   co_return Answered{local_.image()->offset(), voters_.describe(local_.core(), shard_.now(), shard_.wallNow())};
+}
+
+Co<Result<Answered>> ActiveController::describeBalance() {
+  Result<BalanceStatus> status = co_await balancer_.describe();
+  co_return answerWith(local_.image()->offset(), std::move(status));
 }
 
 Co<Result<Answered>> ActiveController::updateFeatures(UpdateFeaturesRequest request, SignedTicket ticket) {

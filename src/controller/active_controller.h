@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 
+#include "controller/balancer.h"
 #include "controller/broker_sessions.h"
 #include "controller/local_replica.h"
 #include "controller/long_turn.h"
@@ -36,6 +37,7 @@ class ActiveController final : private Members::Office {
   // The result of a committed entry, if this node has decided it.
   std::optional<metadata::Applied> takeDecided(const raft::Entry& entry);
   void wakeCommitted();
+  std::vector<std::string> blockedMoves() const { return balancer_.blocked(); }
 
   Co<void> fenceGone();
   void admit(const raft::Replica& replica) { members_.admit(replica, *peers_); }
@@ -61,11 +63,13 @@ class ActiveController final : private Members::Office {
   Co<void> watch(int64_t term);
   Co<void> expire();
   Co<void> moveLeaders(int64_t term);
+  Co<void> moveReplicas(int64_t term);
   int timeoutFactor() const;
   Duration balanceEvery() const;
   Result<void> mayDecide(SignedTicket ticket) const;
   Co<Result<Answered>> changeVoter(const ChangeVoterRequest& request);
   Co<Result<Answered>> describeQuorum();
+  Co<Result<Answered>> describeBalance();
   Co<void> whenDeletionIsKnown();
   Co<Result<Answered>> updateFeatures(UpdateFeaturesRequest request, SignedTicket ticket);
   Co<Result<Answered>> electLeaders(ElectLeadersRequest request, SignedTicket ticket);
@@ -88,6 +92,7 @@ class ActiveController final : private Members::Office {
   Peers* const peers_;
   Planner planner_;
   BrokerSessions sessions_;
+  Balancer balancer_;
   UnsyncedBrokers unsynced_;
   DecisionPacer pacer_;
   Members members_;

@@ -108,6 +108,7 @@ class Controller::Impl final : public StateMachine {
     ControllerHealth health{.settingsDisagree = safetyDisagreements(*local_.image())};
     health.isOutOfSpace = isOutOfSpace();
     health.voterProblems = voterProblems();
+    health.blockedMoves = active_.isLeading() ? active_.blockedMoves() : voters_.blockedMovesOf(local_.leader());
     if (peers_)
       health.noQuorum = local_.driver() ? whyNoQuorum(local_.core(), options_.node, *peers_)
                                         : "this node has not found its quorum yet";
@@ -154,6 +155,7 @@ class Controller::Impl final : public StateMachine {
     status.vitals = {vitals_.pace, vitals_.cause, vitals_.hasSlowDisk, vitals_.shortage};
     status.isOutOfSpace = isOutOfSpace();
     if (local_.leader() == options_.node) status.voterProblems = voterProblems();
+    if (active_.isLeading()) status.blockedMoves = active_.blockedMoves();
     return status;
   }
 

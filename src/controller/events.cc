@@ -138,6 +138,11 @@ void tell(Lines& lines, const TopicPartition& name, const PartitionChange& chang
     std::erase_if(target, [&](NodeId node) { return !lacks(is.removing, node); });
     const bool isOver = is.adding.empty() && is.removing.empty();
     Line line{isOver ? "reassignment-ended" : "reassignment-began", fmt::format("replicas {}", fmt::join(target, ","))};
+    if (is.moveGoal != metadata::MoveGoal::none) {
+      line.how += fmt::format(" ({}: from broker {} to broker {})", nameOf(is.moveGoal), fmt::join(is.removing, ","),
+                              fmt::join(is.adding, ","));
+      line.reason = nameOf(is.moveGoal);
+    }
     if (isOver && isCancelled(was, is)) {
       line.how = "cancelled, back to " + line.how;
       line.reason = kCancelled;
@@ -244,6 +249,8 @@ void tellOfAccessAndFeatures(Lines& lines, const metadata::Image& before, const 
       lines.addChanges({"config-changed", "of a group"}, changesOfSettings(before, after, resource));
     if (resource.type == metadata::ResourceType::clientMetrics)
       lines.addChanges({"config-changed", "of a subscription"}, changesOfSettings(before, after, resource));
+    if (resource.type == metadata::ResourceType::limit)
+      lines.addChanges({"config-changed", "of a limit"}, changesOfSettings(before, after, resource));
   }
   const metadata::SecurityState& was = before.security();
   const metadata::SecurityState& is = after.security();

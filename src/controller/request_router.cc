@@ -15,7 +15,9 @@ bool isOneOf(const Request& request) {
   return (std::holds_alternative<Kinds>(request) || ...);
 }
 
-bool isRepeatable(const Request& request) { return isOneOf<DescribeQuorumRequest, BrokerHeartbeat>(request); }
+bool isRepeatable(const Request& request) {
+  return isOneOf<DescribeQuorumRequest, DescribeBalanceRequest, BrokerHeartbeat>(request);
+}
 
 // The brokers that send these settle an unknown outcome by epochs.
 bool isSettledBySender(const Request& request) {

@@ -68,6 +68,11 @@ std::string VoterWatch::problemOf(const raft::Core& core, const raft::Replica& r
   return isBehind ? "it is behind in the metadata log" : "";
 }
 
+std::vector<std::string> VoterWatch::blockedMovesOf(NodeId leader) const {
+  const NodeStatus* status = statusOf(leader);
+  return status != nullptr ? status->blockedMoves : std::vector<std::string>();
+}
+
 std::vector<std::string> VoterWatch::problems(const raft::Core& core, const metadata::Image& image, Instant now) const {
   std::vector<std::string> lines;
   if (core.leader() != self_) {

@@ -25,6 +25,7 @@ class VoterWatch {
 
   // One line for each voter that the quorum cannot count on, and for each lost vote.
   std::vector<std::string> problems(const raft::Core& core, const metadata::Image& image, Instant now) const;
+  std::vector<std::string> blockedMovesOf(NodeId leader) const;  // as it has last told them
 
   // The rest is for the leader.
   QuorumState describe(const raft::Core& core, Instant now,

@@ -39,6 +39,7 @@ struct Request {
     eraseRecords @25 :EraseRecordsRequest;
     restoreKeptTopic @26 :RestoreKeptTopicRequest;
     eraseKeptTopics @27 :EraseKeptTopicsRequest;
+    describeBalance @28 :Void;
   }
 }
 
@@ -66,6 +67,7 @@ struct Answered {
     alterReassignments @12 :PartitionStatuses;
     quorum @13 :QuorumState;
     alterSecurity @14 :AlterSecurityResponse;
+    balance @15 :BalanceStatus;
   }
 }
 
@@ -587,6 +589,38 @@ struct ChangeVoterRequest {
   directory @1 :Data;
   isVoter @2 :Bool;
 }
+struct SpaceReport {
+  broker @0 :Int32;
+  logBytes @1 :Int64;
+  freeBytes @2 :Int64;
+  diskFreeBytes @3 :Int64;
+  spareBytes @4 :Int64;
+  replicas @5 :List(Replica);
+  struct Replica {
+    id @0 :TopicIdPartition;
+    bytes @1 :Int64;
+  }
+}
+
+struct BalanceStatus {
+  mode @0 :Text;
+  notes @1 :List(Note);
+  moves @2 :List(Move);
+  struct Note {
+    goal @0 :UInt8;
+    text @1 :Text;
+    isBlocked @2 :Bool;
+  }
+  struct Move {
+    partition @0 :TopicPartition;
+    goal @1 :UInt8;
+    from @2 :Int32;
+    to @3 :Int32;
+    bytes @4 :Int64;
+    isRunning @5 :Bool;
+  }
+}
+
 struct QuorumState {
   leader @0 :Int32;
   term @1 :Int64;
@@ -618,6 +652,7 @@ struct NodeStatus {
   voterProblems @12 :List(Text);
   shareVersionMax @13 :Int16;
   streamsVersionMax @14 :Int16;
+  blockedMoves @15 :List(Text);
   struct Controller {
     node @0 :Int32;
     address @1 :Address;

@@ -309,6 +309,19 @@ MQ_MEMBERS(AlterSecurityResponse, deletedAcls, hadFirstAdmin)
 // --- the quorum
 
 MQ_MEMBERS(ChangeVoterRequest, id, directory, isVoter)
+MQ_MEMBERS(SpaceReport::Replica, id, bytes)
+MQ_MEMBERS(SpaceReport, broker, logBytes, freeBytes, diskFreeBytes, spareBytes, replicas)
+constexpr Fields::Range kMoveGoals = {0, std::to_underlying(metadata::MoveGoal::spread)};
+void members(Fields& field, BalanceStatus::Note& note) {
+  field("goal", note.goal, kMoveGoals);
+  MQ_FIELDS(note, text, isBlocked);
+}
+void members(Fields& field, BalanceStatus::Move& move) {
+  field("goal", move.goal, kMoveGoals);
+  MQ_FIELDS(move, partition, from, to, bytes, isRunning);
+}
+MQ_MEMBERS(BalanceStatus, mode, notes, moves)
+
 MQ_MEMBERS(QuorumState::Replica, id, directory, logEnd, lastFetch, lastCaughtUp)
 MQ_MEMBERS(QuorumState, leader, term, highWatermark, voters, observers)
 
@@ -327,7 +340,7 @@ void members(Fields& field, NodeStatus& status) {
   field("leader", status.leader, {.min = -1});
   field("term", status.term, {.min = 0});
   MQ_FIELDS(status, settings, vitals, voterProblems, controllers, addresses, clusterVersionMax, isOutOfSpace,
-            shareVersionMax, streamsVersionMax);
+            shareVersionMax, streamsVersionMax, blockedMoves);
   const std::vector<raft::Member>& all = status.members.members;
   for (size_t i = 1; field.isReading() && i < all.size(); ++i)
     KJ_REQUIRE(all[i - 1].replica.id < all[i].replica.id, "the members are not sorted by id");
@@ -340,7 +353,7 @@ void members(Fields& field, JoinRequest& request) {
 // --- all requests and responses
 
 void members(Fields& field, controller::Request& request) {
-  static_assert(std::variant_size_v<controller::Request> == 26, "each alternative needs a row");
+  static_assert(std::variant_size_v<controller::Request> == 27, "each alternative needs a row");
   const auto* election = std::get_if<ElectLeadersRequest>(&request);
   if (field.isChosen("previewElection", election != nullptr && election->isPreview)) {
     field("previewElection", field.chosen<ElectLeadersRequest>(request));
@@ -373,10 +386,11 @@ void members(Fields& field, controller::Request& request) {
   field.choice<EraseRecordsRequest>("eraseRecords", request);
   field.choice<RestoreKeptTopicRequest>("restoreKeptTopic", request);
   field.choice<EraseKeptTopicsRequest>("eraseKeptTopics", request);
+  field.choice<DescribeBalanceRequest>("describeBalance", request);
 }
 
 void members(Fields& field, controller::Response& response) {
-  static_assert(std::variant_size_v<controller::Response> == 14, "each alternative needs a row");
+  static_assert(std::variant_size_v<controller::Response> == 15, "each alternative needs a row");
   field.choice<std::monostate>("done", response);
   field.choice<CreateTopicsResponse>("createTopics", response);
   field.choice<DeleteTopicsResponse>("deleteTopics", response);
@@ -391,6 +405,7 @@ void members(Fields& field, controller::Response& response) {
   field.choice<ElectLeadersResponse>("electLeaders", response);
   field.choice<AlterReassignmentsResponse>("alterReassignments", response);
   field.choice<QuorumState>("quorum", response);
+  field.choice<BalanceStatus>("balance", response);
   field.choice<AlterSecurityResponse>("alterSecurity", response);
 }
 MQ_MEMBERS(Answered, offset, response)

@@ -14,6 +14,7 @@ namespace mq::peer {
 void members(Fields& field, TopicIdPartition& id);
 void members(Fields& field, controller::HandOver& handOver);
 void members(Fields& field, controller::KeptReport& report);
+void members(Fields& field, controller::SpaceReport& report);
 void members(Fields& field, controller::Request& request);
 void members(Fields& field, Result<controller::Answered>& answer);
 void members(Fields& field, controller::NodeStatus& status);

@@ -89,7 +89,9 @@ void apiResults(Fields& field, Result<std::string>& result) {
 }
 
 void keptParameters(Fields& field, KeptInspection& inspection) { MQ_FIELDS(inspection, topic, spares); }
-void keptResults(Fields& field, Result<controller::KeptReport>& report) {
+void noParameters(Fields&, std::monostate&) {}
+template <class Report>
+void reportResults(Fields& field, Result<Report>& report) {
   copyFailure(field, "status", report);
   if (report) field("report", *report);
 }
@@ -118,6 +120,8 @@ const Method<std::vector<controller::HandOver>, ReadyHandOvers> kPrepareHandOver
     "prepareHandOvers", Channel::control, std::nullopt, handOverParameters, handOverResults};
 const Method<ApiCall, std::string> kCallApi = {"callApi", Channel::bulk, std::nullopt, apiParameters, apiResults};
 const Method<KeptInspection, controller::KeptReport> kInspectKept = {"inspectKept", Channel::bulk, std::nullopt,
-                                                                     keptParameters, keptResults};
+                                                                     keptParameters, reportResults};
+const Method<std::monostate, controller::SpaceReport> kMeasure = {"measure", Channel::bulk, std::nullopt, noParameters,
+                                                                  reportResults};
 
 }  // namespace mq::peer

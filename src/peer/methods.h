@@ -44,5 +44,6 @@ struct KeptInspection {
   bool spares = false;  // as in storage::Disks::inspectKept()
 };
 extern const Method<KeptInspection, controller::KeptReport> kInspectKept;
+extern const Method<std::monostate, controller::SpaceReport> kMeasure;
 
 }  // namespace mq::peer

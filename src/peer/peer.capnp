@@ -69,4 +69,6 @@ interface Services {
   mayAllEnter @16 (requests :List(Coordinator.EntryRequest)) -> (status :Controller.Status);
   # Recovers the logs that the broker keeps of a deleted topic.
   inspectKept @17 (topic :Data, spares :Bool) -> (status :Controller.Status, report :Controller.KeptReport);
+  # The space of the broker, and the size of each replica.
+  measure @18 () -> (status :Controller.Status, report :Controller.SpaceReport);
 }

@@ -143,20 +143,35 @@ void Fetcher::nameWhenPaid(const TopicIdPartition& id) {
       if (followed_.contains(id) && followed_[id] == number) nameWhenPaid(id);
     }));
   }
-  if (!partition->isThrottled(partition->self()) || options_.throttle.delay(shard_.now()) == 0s) return name(*line, id);
+  const Throttle* throttle = throttleOf(id);
+  if (throttle == nullptr || throttle->delay(shard_.now()) == 0s) return name(*line, id);
   throttled_.push_back(id);
   if (throttled_.size() == 1) tasks_.add(releaseThrottled());
 }
 
+// At the balancer's rate, a replica of a busier partition would never catch up.
+Throttle* Fetcher::throttleOf(const TopicIdPartition& id) const {
+  const Partition* partition = find_(id);
+  if (partition == nullptr) return nullptr;
+  if (partition->isBalancingTo(partition->self()))
+    return catchUp_.losesGround(id) ? nullptr : &options_.balanceThrottle;
+  return partition->isThrottled(partition->self()) ? &options_.throttle : nullptr;
+}
+
 Co<void> Fetcher::releaseThrottled() {
   while (!throttled_.empty()) {
-    co_await shard_.after(std::max<Duration>(options_.throttle.delay(shard_.now()), 1ms));
-    bool isPaid = options_.throttle.delay(shard_.now()) == 0s;
+    Duration delay = Duration::max();
+    for (const TopicIdPartition& id : throttled_) {
+      const Throttle* throttle = throttleOf(id);
+      delay = std::min<Duration>(delay, throttle != nullptr ? throttle->delay(shard_.now()) : 0s);
+    }
+    co_await shard_.after(std::max<Duration>(delay, 1ms));
+    std::set<const Throttle*> used;  // each lets one partition go
     std::erase_if(throttled_, [&](const TopicIdPartition& id) {
       Line* line = lineOf(id);
-      Partition* partition = find_(id);
-      if (line == nullptr || partition == nullptr || !line->places.contains(id)) return true;
-      if (partition->isThrottled(partition->self()) && !std::exchange(isPaid, false)) return false;
+      if (line == nullptr || find_(id) == nullptr || !line->places.contains(id)) return true;
+      const Throttle* throttle = throttleOf(id);
+      if (throttle != nullptr && (!used.insert(throttle).second || throttle->delay(shard_.now()) > 0s)) return false;
       name(*line, id);
       return true;
     });
@@ -269,14 +284,14 @@ FollowRequest Fetcher::requestOf(Line& line) {
     line.durable.erase(id);
     Partition* partition = find_(id);
     if (partition == nullptr) continue;
-    if (partition->isThrottled(partition->self())) line.throttled.insert(id);
+    if (partition->isThrottled(partition->self()) || partition->isBalancingTo(partition->self()))
+      line.throttled.insert(id);
     if (catchesUp(id)) line.behind.insert(id);
     if (auto place = partition->asFollower().followPlace()) request.places.push_back(*place);
   }
   while (!line.throttled.empty()) {
-    const Partition* partition = find_(*line.throttled.begin());
-    if (partition != nullptr && partition->isThrottled(partition->self())) {
-      const uint64_t burst = std::max(options_.throttle.burst(), kThrottledResponseBytesMin);
+    if (const Throttle* throttle = throttleOf(*line.throttled.begin())) {
+      const uint64_t burst = std::max(throttle->burst(), kThrottledResponseBytesMin);
       request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>(request.bytesMax, burst));
       break;
     }
@@ -305,6 +320,8 @@ std::shared_ptr<Fetcher::Copies> Fetcher::take(Line& line, FollowResponse respon
     Partition* partition = find_(id);
     if (partition == nullptr) continue;
     if (partition->isThrottled(partition->self())) options_.throttle.spend(news.bytes.size(), shard_.now());
+    if (partition->isBalancingTo(partition->self()) && !catchUp_.losesGround(id))
+      options_.balanceThrottle.spend(news.bytes.size(), shard_.now());
     if (!news.bytes.empty()) {
       isAwaited |= partition->logEnd() >= news.highWatermark;
       line.throttled.erase(id);

@@ -29,7 +29,8 @@ Result<Assignment> planOnUndrained(const ClusterLayout& layout, const PlanWish& 
     if (isSpared && !wish.to && usable.erase(id) > 0 && !wish.away.contains(id)) drained.push_back(id);
     if (!usable.contains(id)) others[id] = broker.rack;
   }
-  Result<Assignment> plan = planReassignment(usable, layout.assigned, wish, others);
+  Result<Assignment> plan =
+      planReassignment(usable, layout.assigned, wish, others, wish.to ? controller::Sizes() : layout.sizes);
   if (plan || drained.empty()) return plan;
   return failure(
       plan.errorCode(),
@@ -141,13 +142,15 @@ Result<LeaderTransfer> planLeaderTransfer(const ClusterLayout& layout, const std
   for (const TopicPartition& name : chosen) {
     if (!layout.partitions.contains(name)) return missingPartition(name);
     const ClusterLayout::Partition& partition = layout.partitions.at(name);
-    if (partition.isMoving)
+    // The controller's own move gives way, unless its new replica counts already.
+    if (partition.isMoving && (partition.balancingTo < 0 || listsBroker(partition.inSync, partition.balancingTo)))
       return failure(Error::reassignmentInProgress, "{} is being reassigned; nothing was changed", name);
     if (!listsBroker(partition.inSync, broker))
       return failure(Error::invalidReplicaAssignment,
                      "{} is in sync on [{}], but not on broker {}; nothing was changed", name,
                      fmt::join(partition.inSync, ","), broker);
     Replicas replicas = partition.replicas;
+    std::erase(replicas, partition.balancingTo);
     std::erase(replicas, broker);
     replicas.insert(replicas.begin(), broker);
     if (replicas != partition.replicas) plan.changes[name] = std::move(replicas);

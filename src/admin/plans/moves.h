@@ -19,11 +19,13 @@ struct ClusterLayout {
     Replicas replicas, inSync;  // during a reassignment, `replicas` has the old and the new ones
     int32_t leader = -1;
     bool isMoving = false;
+    int32_t balancingTo = -1;  // the target of a move that the controller has begun by itself
   };
   std::map<int32_t, Broker> brokers;  // the registered ones
   Racks alive;                        // the brokers that can take a new replica
   std::map<TopicPartition, Partition> partitions;
   Assignment assigned;  // of every partition, once its reassignment has ended
+  controller::Sizes sizes;
 
   void add(const TopicPartition& name, Partition partition, const Replicas& removing);
 };

@@ -166,7 +166,9 @@ Reply postDecommission(Call& call) {
     Json summary = plan ? summaryOf(layout, plan->changes) : Json();
     return std::pair(std::move(plan), std::move(summary));
   };
-  const auto decided = co_await decideOnLayout(call, Pool::background, allTopics(call.context.image()), decide);
+  const auto reports = co_await call.context.measureBrokers();
+  const auto decided =
+      co_await decideOnLayout(call, Pool::background, allTopics(call.context.image()), decide, reports);
   const Result<admin::Decommission>& plan = decided.first;
   if (!plan) co_return plan.failure();
   const bool isLast = plan->step == admin::Decommission::Step::unregister;

@@ -56,6 +56,8 @@ std::optional<int64_t> smallestReplica(const std::vector<BrokerReply>& replies, 
   return smallest;
 }
 
+Json goalJson(metadata::MoveGoal goal) { return goal == metadata::MoveGoal::none ? Json() : Json(nameOf(goal)); }
+
 std::string movingKey(const admin::Reassignment& move) {
   const TopicPartition& name = move.partition;
   // Internal topics come last, and a blank sorts before every character of a topic's name.
@@ -84,11 +86,46 @@ Reply getReassignments(Call& call) {
     row["adding"] = nodeList(state.adding);
     row["removing"] = nodeList(state.removing);
     row["in_sync"] = nodeList(state.isr);
+    row["goal"] = goalJson(state.moveGoal);
     row["bytes"] = orNull(smallestReplica(replies, {state.leader}, i));
     row["copied_bytes"] = orNull(smallestReplica(replies, state.adding, i));
   }
   result["unavailable_brokers"] = failedBrokers(replies);
   co_return std::move(result);
+}
+
+// --- the controller's own moves
+
+// As ListPartitionReassignments, it shows all topics to a user who may describe the cluster.
+Reply getBalanceStatus(Call& call) {
+  if (const auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
+  const auto answer = co_await call.context.controller().ask(controller::DescribeBalanceRequest());
+  if (!answer) co_return answer.failure();
+  const auto& status = std::get<controller::BalanceStatus>(answer->response);
+  Json result = {{"mode", status.mode}, {"notes", Json::array()}, {"moves", Json::array()}};
+  for (const auto& [goal, text, isBlocked] : status.notes)
+    result["notes"].push_back({{"goal", goalJson(goal)}, {"text", text}, {"blocked", isBlocked}});
+  for (const auto& [name, goal, from, to, bytes, isRunning] : status.moves)
+    result["moves"].push_back({{"topic", name.topic},
+                               {"partition", name.partition},
+                               {"goal", nameOf(goal)},
+                               {"from", from.value()},
+                               {"to", to.value()},
+                               {"bytes", bytes},
+                               {"running", isRunning}});
+  co_return std::move(result);
+}
+
+// `moves` has [topic, partition, target] of each, from this broker's metadata. It makes the controller plan nothing.
+Reply answerOwnMoves(Call& call) {
+  const auto moving = co_await admin::listReassignments(call.context, call.principal, std::nullopt);
+  if (!moving) co_return moving.failure();
+  Json moves = Json::array();
+  for (const admin::Reassignment& move : *moving)
+    if (move.state->moveGoal != metadata::MoveGoal::none)
+      moves.push_back(
+          Json::array({move.partition.topic, move.partition.partition, move.state->adding.front().value()}));
+  co_return Json{{"moves", std::move(moves)}};
 }
 
 // --- plans
@@ -126,12 +163,14 @@ Reply getPlan(Call& call) {
     if (!changes) return changes.failure();
     return Json{{"partitions", plannedRows(*changes)}, {"summary", summaryOf(layout, *changes)}};
   };
-  co_return co_await decideOnLayout(call, Pool::background, describableTopics(call), std::move(decide));
+  const auto reports = co_await call.context.measureBrokers();
+  co_return co_await decideOnLayout(call, Pool::background, describableTopics(call), std::move(decide), reports);
 }
 
 // --- changes
 
-Reply carryOut(Call& call, Pool pool, std::function<Result<admin::Assignment>(const admin::ClusterLayout&)> plan) {
+Reply carryOut(Call& call, Pool pool, std::function<Result<admin::Assignment>(const admin::ClusterLayout&)> plan,
+               std::vector<controller::SpaceReport> reports = {}) {
   struct Decided {
     Result<admin::Assignment> changes;
     Json summary;
@@ -146,7 +185,7 @@ Reply carryOut(Call& call, Pool pool, std::function<Result<admin::Assignment>(co
         state += fmt::format("{} {} {}\n", name, fmt::join(layout.assigned.at(name), ","), fmt::join(replicas, ","));
     return Decided{std::move(changes), std::move(summary), std::move(state)};
   };
-  const auto decided = co_await decideOnLayout(call, pool, allTopics(call.context.image()), std::move(decide));
+  const auto decided = co_await decideOnLayout(call, pool, allTopics(call.context.image()), std::move(decide), reports);
   if (!decided.changes) co_return decided.changes.failure();
   Json result = {{"summary", decided.summary}, {"dry_run", call.isDryRun()}};
   if (auto same = checkSeen(call, decided.state, "The replicas of the planned partitions have changed", result); !same)
@@ -182,7 +221,8 @@ Reply postReassignments(Call& call) {
 
 Reply postBalance(Call& call) {
   if (const auto ready = co_await prepareMoves(call); !ready) co_return ready.failure();
-  co_return co_await carryOut(call, Pool::background, admin::planBalance);
+  const auto reports = co_await call.context.measureBrokers();
+  co_return co_await carryOut(call, Pool::background, admin::planBalance, reports);
 }
 
 // With the replicas that each leads to. Unless `shown` is empty, only the moves that it has.
@@ -229,6 +269,8 @@ constexpr Field kReassignmentRow[] = {
     field("adding", listOf(integer()), "The new replicas. The reassignment ends when they are in sync."),
     field("removing", listOf(integer()), "The replicas that are removed then."),
     field("in_sync", listOf(integer()), "The in-sync replicas."),
+    field("goal", text().orNull(),
+          "Why the controller has begun it by itself: repair, disk, racks or spread. Null if it has not."),
     field("bytes", integer(0).orNull(), "The size of the leader's local log."),
     field("copied_bytes", integer(0).orNull(), "The size of the smallest new replica."),
 };
@@ -236,6 +278,27 @@ constexpr Field kReassignmentListArguments[] = {kLimitArgument, kAfterArgument};
 constexpr Field kReassignmentListResult[] = {
     field("items", listOf(object("Reassignment", kReassignmentRow)), "The partitions that are being reassigned."),
     kTotalResult, kNextResult, kUnavailableResult};
+
+constexpr Field kBalanceNote[] = {
+    field("goal", text().orNull(), "repair, disk, racks or spread. Null if the note is about several."),
+    field("text", text(), "What the controller does, or what it waits for."),
+    field("blocked", boolean(), "Whether it waits for an operator."),
+};
+constexpr Field kBalanceMove[] = {
+    kTopicArgument,
+    kPartitionArgument,
+    field("goal", text(), "repair, disk, racks or spread."),
+    field("from", integer(0), "The broker that loses the replica."),
+    field("to", integer(0), "The broker that gets it."),
+    field("bytes", integer(0), "The size of the replica."),
+    field("running", boolean(),
+          "False for a move that balance.mode=on would begin. At most 1,000 of those are listed."),
+};
+constexpr Field kBalanceStatusResult[] = {
+    field("mode", text(), "The balance.mode in force: on, repair or off."),
+    field("notes", listOf(object("BalanceNote", kBalanceNote)), "Empty if there is nothing to do."),
+    field("moves", listOf(object("BalanceMove", kBalanceMove)), "The moves."),
+};
 
 constexpr Field kPlannedPartition[] = {
     kTopicArgument, kPartitionArgument,
@@ -304,6 +367,13 @@ constexpr Route kReassignmentRoutes[] = {
      .arguments = kBalanceArguments,
      .result = kApplyResult,
      .handle = postBalance},
+    {.name = "reassignments.balance-status",
+     .path = "/reassignments/balance",
+     .summary = "Show which replicas the controller moves by itself, why, and what it waits for.",
+     .needs = "Describe on the cluster",
+     .result = kBalanceStatusResult,
+     .isOnKafkaPort = true,
+     .handle = getBalanceStatus},
     {.name = "reassignments.cancel",
      .method = Method::post,
      .path = "/reassignments/cancel",
@@ -313,6 +383,7 @@ constexpr Route kReassignmentRoutes[] = {
      .arguments = kCancelArguments,
      .result = kCancelResult,
      .handle = postCancel},
+    {.name = "reassignments.own-moves", .isOnKafkaPort = true, .handle = answerOwnMoves},
     {.name = kReplicaSizesRoute, .handle = answerReplicaSizes},
 };
 

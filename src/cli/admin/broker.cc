@@ -7,6 +7,7 @@
 
 #include "admin/topic_order.h"
 #include "base/address.h"
+#include "cli/admin/balance_admin.h"
 #include "cli/admin/route_client.h"
 #include "cli/admin/survey.h"
 #include "cli/admin/third_voter.h"
@@ -300,6 +301,7 @@ int runDecommission(const Arguments& arguments) {
   bool hasBegun = false;
   const auto nextStep = [&] {
     view = viewCluster(client, [&](int32_t other) { return other != id; });
+    addSizes(client, view);
     if (isRegistered || hasBegun) view.brokers.try_emplace(id);
     const bool hasUnseen = view.alive.contains(id) && hasUnseenReplicas(client, view, id);
     return planOrFail(client, admin::planDecommission(view, stateOf(describeQuorum(client)), id, hasUnseen));

@@ -4,11 +4,13 @@
 #include <set>
 
 #include "admin/diagnosis.h"
+#include "cli/admin/balance_admin.h"
 #include "cli/client/admin.h"
 #include "cli/client/failover.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
+#include "metadata/image.h"
 #include "wire/api_versions_request.h"
 #include "wire/api_versions_response.h"
 #include "wire/metadata_request.h"
@@ -99,6 +101,10 @@ int runFinalize(const Arguments& arguments) {
     for (const auto& result : answer.results) outcome.add(result.feature, result.errorCode, result.errorMessage);
   if (outcome.exitCode() == exitDone)
     printNote("{} {}", wishes, request.validateOnly ? "would be finalized" : "is finalized");
+  const bool enablesBalancing = std::ranges::any_of(request.featureUpdates, [](const auto& update) {
+    return update.feature == metadata::kClusterVersion && update.maxVersionLevel == metadata::kClusterVersionBalance;
+  });
+  if (outcome.exitCode() == exitDone && enablesBalancing) notePreviewOfBalancing(client);
   return outcome.exitCode();
 }
 

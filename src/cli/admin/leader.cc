@@ -3,6 +3,7 @@
 #include <set>
 
 #include "admin/plans/hot_leaders.h"
+#include "cli/admin/balance_admin.h"
 #include "cli/client/admin.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/confirmation.h"
@@ -81,7 +82,8 @@ int runTransfer(const Arguments& arguments) {
   if (!to) fail(exitUsage, "--to ID is required: the broker that should become the leader");
   Client client(clientOptions(arguments));
   const auto partitions = partitionsOf(client, arguments.positionals());
-  const ClusterView view = viewCluster(client, [&](int32_t broker) { return broker == *to; });
+  ClusterView view = viewCluster(client, [&](int32_t broker) { return broker == *to; });
+  addOwnMoves(client, view);
   const auto plan = planOrFail(client, admin::planLeaderTransfer(view, partitions, static_cast<int32_t>(*to)));
   if (!plan.warning.empty()) complain(plan.warning);
   if (arguments.has("dry-run"))

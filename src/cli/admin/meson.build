@@ -3,6 +3,7 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'acl_check.cc',
   'acl_file.cc',
   'acl_flags.cc',
+  'balance_admin.cc',
   'broker.cc',
   'client_list.cc',
   'cluster.cc',

@@ -5,7 +5,9 @@
 #include <nlohmann/json.hpp>
 
 #include "base/address.h"
+#include "cli/admin/balance_admin.h"
 #include "cli/client/admin.h"
+#include "cli/client/config_admin.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
@@ -68,6 +70,10 @@ int runCheckEmpty(const Arguments& arguments) {
     for (const auto& topic : metadata.topics)
       for (const auto& partition : topic.partitions) replicas += std::ranges::count(partition.replicaNodes, id);
     if (replicas > 0) fail(exitConflict, "broker {} holds {}; decommission it first", id, counted(replicas, "replica"));
+    const bool isRunning =
+        std::ranges::any_of(metadata.brokers, [&](const auto& broker) { return broker.nodeId == id; });
+    if (isRunning && fillsEmptyBrokers(client) && brokerSetting(client, static_cast<int32_t>(id), kDrained) != "true")
+      fail(exitConflict, "broker {} is not drained, so the controller may give it replicas; decommission it first", id);
     printLine(fmt::format("broker {} holds no replicas", id));
   }
   return exitDone;
@@ -92,7 +98,8 @@ std::vector<Command> readyCommands() {
        .run = runReady},
       {.path = "broker check-empty",
        .summary = "Check that brokers hold no replicas",
-       .details = "Exits with 6 if a replica is assigned to one of the brokers, whether it runs or not. The command "
+       .details = "Exits with 6 if a replica is assigned to one of the brokers, whether it runs or not. With "
+                  "balance.mode=on, a running broker must also be drained. The command "
                   "sees only topics that the user may describe. The Helm chart runs it before it removes brokers.",
        .positionals = {{.name = "ID", .help = "a node id", .repeats = true}},
        .flags = withBrokerFlags({}),

@@ -4,7 +4,9 @@
 #include <ranges>
 #include <set>
 
+#include "cli/admin/balance_admin.h"
 #include "cli/admin/plan_directories.h"
+#include "cli/admin/route_client.h"
 #include "cli/client/admin.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
@@ -51,6 +53,7 @@ int runPlan(const Arguments& arguments) {
     wish.chosen.emplace(chosen.begin(), chosen.end());
   }
   ClusterView view = viewCluster(client, [&](int32_t broker) { return !wish.to && !wish.away.contains(broker); });
+  addSizes(client, view);
   const Assignment plan = planOrFail(client, admin::proposeMoves(view, wish), kBrokerNotOnline);
   Output out;
   std::string text;
@@ -139,14 +142,22 @@ int runApply(const Arguments& arguments) {
 }
 
 int runBalance(const Arguments& arguments) {
+  if (arguments.has("status")) {
+    if (arguments.has("throttle") || arguments.has("wait"))
+      fail(exitUsage, "--status changes nothing, so it takes neither --throttle nor --wait");
+    return withRouteResponses<printBalanceStatus>(arguments);
+  }
+  if (arguments.has("json")) fail(exitUsage, "--json requires --status");
   Client client(clientOptions(arguments));
-  const ClusterView view = viewCluster(client, [](int32_t) { return true; });
+  ClusterView view = viewCluster(client, [](int32_t) { return true; });
+  addSizes(client, view);
+  addOwnMoves(client, view);
   Assignment plan = planOrFail(client, admin::planBalance(view));
   printLoads(view, plan);
   const bool isDryRun = arguments.has("dry-run");
   const std::string question = plan.empty() ? "" : costText(view.assigned, plan) + "; start the reassignment?";
   for (const auto& [partition, state] : view.partitions)
-    if (state.isMoving) plan.emplace(partition, view.assigned.at(partition));
+    if (state.isMoving && state.balancingTo < 0) plan.emplace(partition, view.assigned.at(partition));
   if (!question.empty() && !isDryRun) {
     confirmUnchanged(arguments, question, "the replicas of the planned partitions", [&] {
       Assignment present = viewCluster(client).assigned;
@@ -267,13 +278,22 @@ std::vector<Command> reassignCommands() {
       {.path = "cluster balance",
        .summary = "Spread replicas and leaders evenly over the brokers",
        .details =
-           "Shows each broker's replica and leader counts before and after, asks for confirmation, and moves as "
-           "few replicas as possible. It spreads each partition over the racks, and evens the replicas and leaders of "
-           "each topic, then the totals. It balances the number of replicas, not their size. Drained brokers get "
-           "no new replicas. With --wait, a preferred leader election follows. To review or edit the plan "
-           "first, use 'mq reassign plan'.",
-       .flags = withBrokerFlags({kThrottle, kWait, kYes, kDryRun}),
-       .examples = {{"mq cluster balance --throttle 50M --wait 3600", "spread the load after adding a broker"}},
+           "The controller repairs and balances replicas by itself, as balance.mode says. --status shows what it "
+           "does and what it waits for.\n\nWithout --status, the command balances at once. It shows each broker's "
+           "replica and leader counts before and after, asks for confirmation, and moves as few replicas as possible. "
+           "It relieves brokers above balance.disk.percent, spreads each partition over the racks, and evens the "
+           "replicas and leaders of each topic, then the totals. Drained and nearly full brokers get no new replicas. "
+           "With --wait, a preferred leader election follows. To review or edit the plan first, use 'mq reassign "
+           "plan'.",
+       .flags =
+           withBrokerFlags({{.name = "status", .help = "show what the controller moves by itself, and change nothing"},
+                            kThrottle,
+                            kWait,
+                            kYes,
+                            kDryRun,
+                            kJson}),
+       .examples = {{"mq cluster balance --status", "see how a repair is going"},
+                    {"mq cluster balance --throttle 50M --wait 3600", "spread the load after adding a broker"}},
        .run = runBalance},
       {.path = "reassign", .summary = "Move partition replicas between brokers"},
       {.path = "reassign plan",

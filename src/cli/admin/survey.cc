@@ -7,6 +7,7 @@
 #include "admin/topic_order.h"
 #include "api/controller_survey.h"
 #include "base/address.h"
+#include "cli/admin/balance_admin.h"
 #include "cli/admin/route_client.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
@@ -187,7 +188,9 @@ std::vector<TopicFacts> topicFactsOf(const wire::MetadataResponse& metadata) {
 
 void requestReassignments(const ClientOptions& options, Facts& facts) {
   Client client(withSurveyTimeout(options));
-  for (const auto& moving : movesUnderWay(client)) {
+  const Moves moves = movesUnderWay(client);
+  const auto own = moves.empty() ? std::map<TopicPartition, int32_t>() : ownMovesOf(client);
+  for (const auto& moving : moves) {
     const auto topic = std::ranges::find(facts.topics, moving.name, &TopicFacts::name);
     if (topic == facts.topics.end()) continue;
     for (const auto& move : moving.partitions) {
@@ -195,6 +198,7 @@ void requestReassignments(const ClientOptions& options, Facts& facts) {
       if (into == topic->partitions.end()) continue;
       into->adding = move.addingReplicas;
       into->removing = move.removingReplicas;
+      into->isBalancing = own.contains({moving.name, move.partitionIndex});
     }
   }
 }

@@ -487,6 +487,17 @@ class Doctor {
     return finding;
   }
 
+  // A replica that the controller adds by itself is no problem while it catches up. Scripts do wait for other moves.
+  static std::optional<PartitionFacts> withoutOwnMove(const PartitionFacts& partition) {
+    if (!partition.isBalancing || partition.adding.empty() || has(partition.inSync, partition.adding.front()))
+      return std::nullopt;
+    PartitionFacts before = partition;
+    std::erase(before.replicas, partition.adding.front());
+    before.adding.clear();
+    before.removing.clear();
+    return before;
+  }
+
   void partitions() {
     std::vector<admin::ConditionItem> offline, refusing, lacking;
     std::vector<std::string> away;
@@ -498,7 +509,9 @@ class Doctor {
     const auto reportedShort = reportedReasons(facts_, ConditionId::underMinInSync);
     std::vector<UnhealthyPartition> rejecting;
     for (const TopicFacts& topic : facts_.topics) {
-      for (const PartitionFacts& partition : topic.partitions) {
+      for (const PartitionFacts& listed : topic.partitions) {
+        const std::optional<PartitionFacts> unmoved = withoutOwnMove(listed);
+        const PartitionFacts& partition = unmoved ? *unmoved : listed;
         std::string name = fmt::format("{}-{}", topic.name, partition.index);
         const size_t replicas = partition.replicas.size(), inSync = partition.inSync.size();
         const auto reason = reasons.find({topic.name, partition.index});
@@ -550,7 +563,7 @@ class Doctor {
                              topic.name, partition.index});
         }
         const int32_t preferred = partition.replicas.front();
-        if (partition.leader == preferred || !partition.adding.empty()) continue;
+        if (partition.leader == preferred || !listed.adding.empty()) continue;
         canBalance |= has(partition.inSync, preferred) && !drained_.contains(preferred);
         notLeading.insert(preferred);
         away.push_back(fmt::format("{}: led by {} instead of {}", name, partition.leader, preferred));

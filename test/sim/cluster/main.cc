@@ -9,7 +9,7 @@
 // Each of these with --nodes N: so many brokers, whatever the seeds say; above 5 with 500 partitions for each.
 // With --fault KIND, which may be repeated: these kinds of fault_kinds.h instead of the drawn ones; `none` for none.
 // With --availability, except --suite: the runs of availability.h instead. Likewise --queues, --recovery, --restores,
-// --bad-bytes, --cascades, --hiding, --links, --removals, --racks and --tiers.
+// --bad-bytes, --balance, --cascades, --hiding, --links, --removals, --racks and --tiers.
 //
 // Prints a line per run; exit 1 when a promise was broken, with the command that repeats it.
 #include <fmt/format.h>
@@ -25,6 +25,7 @@
 
 #include "availability.h"
 #include "bad_bytes.h"
+#include "balancing.h"
 #include "cascades.h"
 #include "hiding.h"
 #include "kept_topics.h"
@@ -229,7 +230,7 @@ int usage() {
              "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] [--keep-going] | --fresh N |"
              " --suite\n       each with [--jobs N] [--nodes N] [--fault KIND]..., or with --availability, --queues, "
              "--recovery, "
-             "--restores, --bad-bytes, --cascades, --hiding, --links, --removals, --racks "
+             "--restores, --bad-bytes, --balance, --cascades, --hiding, --links, --removals, --racks "
              "or --tiers\n"
              "KIND is one of: {}none\n",
              names);
@@ -269,6 +270,9 @@ int main(int count, char** arguments) {
     } else if (word == "--racks") {
       runKind = runRacks;
       runFlag = " --racks";
+    } else if (word == "--balance") {
+      runKind = runBalancing;
+      runFlag = " --balance";
     } else if (word == "--hiding") {
       runKind = runHiding;
       runFlag = " --hiding";

@@ -1,6 +1,6 @@
 mq_sim_sources = files(
   'queue_stories.cc', 'share_clients.cc', 'work_queue.cc',
-  'availability.cc', 'bad_bytes.cc', 'cascades.cc', 'monitor.cc',
+  'availability.cc', 'bad_bytes.cc', 'balancing.cc', 'cascades.cc', 'monitor.cc',
   'disk_caps.cc', 'disk_faults.cc', 'disk_operator.cc',
   'answers.cc', 'cluster_client.cc', 'fleet.cc', 'group_history.cc', 'group_members.cc', 'half_done.cc', 'history.cc', 'kafka_client.cc',
   'last_epoch.cc', 'main.cc', 'many_seeds.cc', 'old_age.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
@@ -14,6 +14,7 @@ mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_s
   dependencies: [replica_pch_dep, sim_world_dep, broker_dep, monitor_dep, tier_dep, wire_dep, record_dep, sim_allocator])
 test('sim availability', mq_sim, args: ['--availability', '--jobs', '1', '--runs', '84'], suite: 'sim', timeout: 900)
 test('sim bad bytes', mq_sim, args: ['--bad-bytes', '--jobs', '1', '--runs', '40'], suite: 'sim', timeout: 900)
+test('sim balance', mq_sim, args: ['--balance', '--jobs', '1', '--runs', '20'], suite: 'sim', timeout: 900)
 test('sim cascades', mq_sim, args: ['--cascades', '--jobs', '1', '--runs', '40'], suite: 'sim', timeout: 900)
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
 test('sim scrub of a closed log', mq_sim, args: ['2031722951'], suite: 'sim', timeout: 120)

@@ -4,6 +4,7 @@
 //   one-leader        a leader epoch of a partition has one leader
 //   replicas-only     the leader is in sync; who is in sync or eligible is a replica
 #pragma once
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -19,6 +20,7 @@ class MetadataHistory {
   void published(NodeId node, const metadata::ImageRef& published, const metadata::Delta& delta) {
     const metadata::Image& image = *published;
     known_[node] = published;
+    if (advanced && latest_ && image.offset() > latest_->offset()) advanced(*latest_, image);
     if (!latest_ || image.offset() > latest_->offset()) latest_ = published;
     // Of a large one, printing would be most of the run.
     const size_t hash = std::hash<std::string>()(image.partitionCount() < 1000
@@ -57,6 +59,7 @@ class MetadataHistory {
     return lastCopies_.contains({node, directory});
   }
 
+  std::function<void(const metadata::Image& was, const metadata::Image& is)> advanced;  // before latest() changes
   std::string violation;  // empty: none. Not thrown, since a subscriber must not
 
  private:

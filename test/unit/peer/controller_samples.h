@@ -169,6 +169,7 @@ class ControllerSamples {
         return RestoreKeptTopicRequest{id(), text(), flag(), flag(), {{node(), number(), {copy}}}};
       }
       case 25: return EraseKeptTopicsRequest{some<TopicId>([&] { return id(); })};
+      case 26: return DescribeBalanceRequest{};
       case 17:
         return AlterTierRequest{node(), some<AlterTierRequest::Partition>([&] {
                                   return AlterTierRequest::Partition{idPartition(), LeaderEpoch(3), head(), flag()};
@@ -246,6 +247,10 @@ class ControllerSamples {
                            .observers = some<QuorumState::Replica>(replica)};
       }
       case 12: return AlterSecurityResponse{{some<metadata::Acl>([&] { return acl(); }), {}}, flag()};
+      case 14:
+        return BalanceStatus{text(),
+                             {{metadata::MoveGoal::disk, text(), flag()}},
+                             {{partition(), metadata::MoveGoal::spread, node(), node(), number(), flag()}}};
       default: return std::monostate{};
     }
   }

@@ -147,6 +147,7 @@ function Progress({ total, items }) {
 const MOVE_COLUMNS = [
   partitionColumn,
   minor(column("Replicas", replicasOf)),
+  minor(column("Reason", (move) => move.goal ?? "manual")),
   column(
     "Copied",
     (move) => html`${bytes(move.copied_bytes)} of ${bytes(move.bytes)} <${Meter} share=${(move.copied_bytes ?? 0) / (move.bytes || 1)} />`,
@@ -156,6 +157,16 @@ const MOVE_COLUMNS = [
     (move) => html`<${DialogButton} kind="quiet" icon=${X} label="Cancel the reassignment" dialog=${html`<${CancelMove} ...${move} />`} />`,
   ),
 ];
+
+/** What the controller moves by itself. Each request makes it plan, so this asks seldom. */
+function Balancing() {
+  const { data, problem } = useQuery("GET /reassignments/balance", {}, { everyMs: 15000 });
+  return html`<${Card} title=${data ? `Automatic balancing: ${data.mode}` : "Automatic balancing"}>
+    ${problem && html`<${Refusal} problem=${problem} />`}
+    ${data?.notes.map((note) => html`<${Notice} tone=${note.blocked ? "warn" : "info"}>${note.goal ? `${note.goal}: ` : ""}${note.text}<//>`)}
+    ${data?.notes.length === 0 && html`<${Notice} tone="info">No replica needs to move.<//>`}
+  <//>`;
+}
 
 export function Reassignments() {
   const moves = useQuery("GET /reassignments", { limit: 1000 }).data;
@@ -170,6 +181,7 @@ export function Reassignments() {
       ${moves && html`<${Progress} ...${moves} />`}
       <${Stat} label="Throttle" note=${throttle && "For each broker, also in later reassignments"}>${throttleText(throttle)}<//>
     <//>
+    <${Balancing} />
     <${Card} title="In progress" actions=${actions}>
       <${List} route="GET /reassignments" columns=${MOVE_COLUMNS} empty=${html`<${Empty} icon=${MoveRight} title="No replica is moving" />`} />
     <//>

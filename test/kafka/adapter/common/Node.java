@@ -33,6 +33,7 @@ public class Node {
     public void spawn(Map<String, String> settings) throws IOException {
         Properties all = new Properties();
         all.putAll(DEFAULTS);
+        all.put("balance.mode", "off");
         all.putAll(settings);
         Path file = Files.createTempFile("node", ".properties");
         try (Writer out = Files.newBufferedWriter(file)) { all.store(out, null); }

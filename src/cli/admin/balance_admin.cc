@@ -1,0 +1,112 @@
+#include "cli/admin/balance_admin.h"
+
+#include "base/wording.h"
+#include "cli/admin/route_client.h"
+#include "cli/client/admin.h"
+#include "cli/client/cluster_admin.h"
+#include "cli/client/config_admin.h"
+#include "cli/flag_values.h"
+#include "cli/output.h"
+
+namespace mq::cli {
+namespace {
+
+constexpr size_t kShownMovesMax = 20;
+
+// Directories with the same figures are taken to share a file system.
+std::optional<controller::Sizes::Broker> spaceOfBroker(const std::vector<LogDirectory>& directories) {
+  controller::Sizes::Broker space;
+  std::set<std::pair<int64_t, int64_t>> seen;
+  for (const LogDirectory& directory : directories) {
+    if (directory.errorCode != Error::none || directory.usableBytes < 0) continue;
+    if (seen.emplace(directory.totalBytes, directory.usableBytes).second) space.freeBytes += directory.usableBytes;
+    space.diskFreeBytes = std::max(space.diskFreeBytes, directory.usableBytes);
+    for (const auto& topic : directory.topics) {
+      for (const auto& row : topic.partitions) {
+        if (row.isFutureKey) continue;
+        space.logBytes += row.partitionSize;
+        space.replicas[{topic.name, row.partitionIndex}] = row.partitionSize;
+      }
+    }
+  }
+  return seen.empty() ? std::nullopt : std::optional(std::move(space));
+}
+
+}  // namespace
+
+std::map<TopicPartition, int32_t> ownMovesOf(Client& client) {
+  const Result<OutputJson> result = tryRoute(client, "reassignments.own-moves", OutputJson::object());
+  if (!result && !isUnknownRoute(result.errorCode())) failRoute(result.failure());
+  std::map<TopicPartition, int32_t> targets;
+  if (result)
+    for (const OutputJson& move : result->at("moves"))
+      targets[{move.at(0).get<std::string>(), move.at(1).get<int32_t>()}] = move.at(2).get<int32_t>();
+  return targets;
+}
+
+void addOwnMoves(Client& client, ClusterView& view) {
+  if (std::ranges::none_of(view.partitions, [](const auto& one) { return one.second.isMoving; })) return;
+  for (const auto& [name, target] : ownMovesOf(client))
+    if (view.partitions.contains(name) && view.partitions.at(name).isMoving)
+      view.partitions.at(name).balancingTo = target;
+}
+
+void addSizes(Client& client, ClusterView& view) {
+  const std::string first = client.where();
+  client.forEach(view.alive, [&](const auto& alive) {
+    const int32_t broker = alive.first;
+    // The command has already warned of a broker whose settings it may not read.
+    if (!view.brokers.at(broker).isDrained.has_value()) return;
+    try {
+      const std::optional<int32_t> percent =
+          naturalOf<int32_t>(brokerSetting(client, broker, "balance.disk.percent").value_or(""));
+      if (!percent) return;
+      view.sizes.highPercent = *percent;
+      if (auto space = spaceOfBroker(logDirectories(client, broker)))
+        view.sizes.brokers[broker] = std::move(*space);
+      else
+        printNote("warning: broker {} may have no room; it reports no free space", broker);
+    } catch (const CommandError& error) {
+      printNote("warning: broker {} may have no room: {}", broker, error.message);
+    }
+  });
+  client.returnTo(first);
+}
+
+bool fillsEmptyBrokers(Client& client) {
+  const Result<OutputJson> status = tryRoute(client, "reassignments.balance-status", OutputJson::object());
+  if (!status && !isUnknownRoute(status.errorCode())) failRoute(status.failure());
+  return status && status->at("mode") == "on";
+}
+
+void notePreviewOfBalancing(Client& client) try {
+  const Result<OutputJson> status = tryRoute(client, "reassignments.balance-status", OutputJson::object());
+  if (!status || status->at("mode") == "on" || client.metadata(nullptr).brokers.size() < 2) return;
+  printNote("balance.mode is {}", textIn(*status, "mode"));
+  for (const OutputJson& note : status->at("notes")) printNote("{}", textIn(note, "text"));
+} catch (const CommandError& error) {
+  printNote("warning: the moves that the controller plans are unknown: {}", error.message);
+}
+
+int printBalanceStatus(const Arguments& arguments) {
+  const OutputJson status = RouteClient(arguments, "reassignments", "moves no replicas by itself")
+                                .call("balance-status", OutputJson::object());
+  if (arguments.has("json")) return printLine(jsonLine(status));
+  printLine(fmt::format("{:<7} {}", "mode", textIn(status, "mode")));
+  for (const OutputJson& note : status.at("notes"))
+    printLine(fmt::format("{:<7} {}", textIn(note, "goal", ""), textIn(note, "text")));
+  const OutputJson& moves = status.at("moves");
+  if (status.at("notes").empty() && moves.empty()) return printLine("        no replica needs to move");
+  for (size_t i = 0; i < std::min(moves.size(), kShownMovesMax); ++i) {
+    const OutputJson& move = moves[i];
+    printLine(
+        fmt::format("{:<7} {}-{} ({}) {} from broker {} to broker {}", textIn(move, "goal"), textIn(move, "topic"),
+                    textIn(move, "partition"), humanBytes(move.at("bytes").get<uint64_t>()),
+                    move.at("running") == true ? "moves" : "would move", textIn(move, "from"), textIn(move, "to")));
+  }
+  if (moves.size() > kShownMovesMax)
+    printLine(fmt::format("        and {} more; -J lists them", moves.size() - kShownMovesMax));
+  return exitDone;
+}
+
+}  // namespace mq::cli

@@ -1,0 +1,95 @@
+#include "controller/balance_clocks.h"
+
+#include <fmt/ranges.h>
+
+#include "base/wording.h"
+#include "controller/elections.h"
+#include "controller/placement.h"
+
+namespace mq::controller {
+namespace {
+
+// Several brokers that make up a rack or a third of all have more likely lost their power or network than their data.
+// Copying all that would fill the others. Brokers without replicas do not count.
+Replicas brokersOfOutage(const metadata::Image& image) {
+  Replicas down;
+  std::map<std::string, std::pair<size_t, size_t>> racks;  // those that are down, and all
+  size_t all = 0;
+  for (const auto& [id, broker] : image.brokers()) {
+    const bool isDown = !broker->mayHold();
+    if (isDown && image.replicaCount(id) == 0) continue;
+    ++all;
+    if (isDown) down.push_back(id.value());
+    if (!broker->rack) continue;
+    racks[*broker->rack].first += isDown;
+    ++racks[*broker->rack].second;
+  }
+  const bool isRack = std::ranges::any_of(
+      racks, [](const auto& rack) { return rack.second.first > 1 && rack.second.first == rack.second.second; });
+  return isRack || (down.size() > 1 && 3 * down.size() >= all) ? down : Replicas();
+}
+
+}  // namespace
+
+bool BalanceClocks::hasNews(const metadata::Image& image) const {
+  return !std::ranges::equal(clocks_, image.brokers(), [](const auto& clock, const auto& broker) {
+    return clock.first == broker.first && clock.second.isDown != broker.second->mayHold();
+  });
+}
+
+void BalanceClocks::observe(const metadata::Image& image, BalanceTimes times, Instant now) {
+  std::erase_if(clocks_, [&](const auto& clock) { return image.broker(clock.first) == nullptr; });
+  for (const auto& [id, broker] : image.brokers()) {
+    const bool isDown = !broker->mayHold();
+    Clock& clock = clocks_.try_emplace(id, Clock{isDown, now}).first->second;
+    if (clock.isDown == isDown) continue;
+    if (clock.isDown)
+      clock.earlier += now - clock.since;
+    else if (now - clock.since >= times.hour())
+      clock.earlier = 0s;
+    clock.isDown = isDown;
+    clock.since = now;
+  }
+  const bool wasOutage = !outageOf_.empty();
+  outageOf_ = brokersOfOutage(image);
+  if (wasOutage && outageOf_.empty()) outageEnded_ = now;
+}
+
+std::map<int32_t, RoundInput::Broker> BalanceClocks::brokers(const metadata::Image& image, BalanceTimes times,
+                                                             Instant now) const {
+  std::map<int32_t, RoundInput::Broker> all;
+  for (const auto& [id, clock] : clocks_) {
+    const metadata::Broker& broker = *image.broker(id);
+    const Duration lasts = now - clock.since;
+    all[id.value()] = {.rack = broker.rack,
+                       .isDown = clock.isDown,
+                       .downFor = clock.isDown ? clock.earlier + lasts : 0s,
+                       .delay = isDrained(image, id) ? times.day() : times.delay,
+                       .isSpared = isDrained(image, id) || isCordoned(image, broker),
+                       .isSettled = !clock.isDown && lasts >= times.settling(),
+                       .isGivenUp = clock.isDown && lasts >= times.round()};
+  }
+  return all;
+}
+
+std::string BalanceClocks::outage(BalanceTimes times, Instant now) const {
+  if (!outageOf_.empty())
+    return fmt::format(
+        "brokers {} are down together, which looks like an outage; start them, or decommission those that are gone for "
+        "good",
+        fmt::join(outageOf_, ", "));
+  if (!outageEnded_ || now - *outageEnded_ >= times.delay) return "";
+  return fmt::format("several brokers were down together, and the others get {} more to return",
+                     humanDuration(static_cast<uint64_t>((*outageEnded_ + times.delay - now) / 1ms)));
+}
+
+std::string BalanceClocks::recentAbsence(const metadata::Image& image, BalanceTimes times, Instant now) const {
+  for (const auto& [id, broker] : brokers(image, times, now)) {
+    if (broker.isDown && !broker.isOverdue() && image.replicaCount(NodeId(id)) > 0)
+      return fmt::format("broker {} is down", id);
+    if (!broker.isDown && !broker.isSettled) return fmt::format("broker {} has only just started", id);
+  }
+  return "";
+}
+
+}  // namespace mq::controller

@@ -1,0 +1,442 @@
+#include "controller/balance_round.h"
+
+#include <ranges>
+#include <tuple>
+
+#include <fmt/ranges.h>
+
+#include "base/wording.h"
+
+namespace mq::controller {
+namespace {
+
+using metadata::MoveGoal;
+
+constexpr int64_t kIncomingWeightMax = 20 * kReplicaWeight;  // of one broker, unless that is a single move
+constexpr size_t kTargetsOfLeaderMax = 2;
+constexpr int64_t kUnevenWeight = 20 * kReplicaWeight;
+
+std::string bytesText(int64_t bytes) { return humanBytes(static_cast<uint64_t>(std::max<int64_t>(bytes, 0))); }
+std::string durationText(Duration time) { return humanDuration(static_cast<uint64_t>(time / 1ms)); }
+
+// The copies that brokers send and receive.
+class Traffic {
+ public:
+  void add(int32_t leader, int32_t to, int64_t weight) {
+    incoming_[to] += weight;
+    targets_[leader].insert(to);
+  }
+  bool admits(int32_t leader, int32_t to, int64_t weight) {
+    const bool receives = incoming_[to] == 0 || incoming_[to] + weight <= kIncomingWeightMax;
+    return receives && (targets_[leader].contains(to) || targets_[leader].size() < kTargetsOfLeaderMax);
+  }
+
+ private:
+  std::map<int32_t, int64_t> incoming_;
+  std::map<int32_t, std::set<int32_t>> targets_;
+};
+
+class RoundPlanner : ReplicaLayout {
+ public:
+  RoundPlanner(const RoundInput& input, const Racks& targets, const Racks& others, const Assignment& assigned)
+      : ReplicaLayout(targets, others, assigned, input.sizes, nullptr), input_(input) {
+    states_.reserve(input.partitions.size());
+    for (const auto& [name, state] : input.partitions) states_.push_back(&state);
+  }
+
+  RoundPlan run() && {
+    const std::map<int32_t, PlannedBytes> lost = lostByBroker();
+    for (Partition& partition : chosen_)
+      if (stateOf(partition).goal != MoveGoal::none) review(partition);
+    if (input_.mode >= config::BalanceMode::repair) {
+      repair();
+      describeRepairs(lost);
+    }
+    if (input_.mode == config::BalanceMode::on) balance();
+    for (const auto& [key, wait] : waits_) {
+      const std::string others =
+          wait.count > 1 ? fmt::format(" and {} wait", counted(wait.count - 1, "other partition")) : " waits";
+      note(key.first, fmt::format("{}{}: {}", wait.first, others, key.second), wait.isBlocked);
+    }
+    std::ranges::stable_sort(plan_.notes, {}, &BalanceStatus::Note::goal);
+    return std::move(plan_);
+  }
+
+ private:
+  using State = RoundInput::Partition;
+  struct PlannedBytes {
+    int64_t replicas = 0, bytes = 0;
+  };
+  struct Wait {
+    std::string first;
+    size_t count = 0;
+    bool isBlocked = false;
+  };
+
+  const State& stateOf(const Partition& partition) const {
+    return *states_[static_cast<size_t>(&partition - chosen_.data())];
+  }
+  bool isOverdue(int32_t node) const { return !input_.brokers.contains(node) || input_.brokers.at(node).isOverdue(); }
+  bool isLost(const State& state, int32_t node) const {
+    return (isOverdue(node) || hasBroker(state.lostDisks, node)) &&
+           (state.leader < 0 || !hasBroker(state.inSync, node));
+  }
+  std::optional<int32_t> lostReplica(const State& state) const {
+    const auto found = std::ranges::find_if(state.replicas, [&](int32_t node) { return isLost(state, node); });
+    return found == state.replicas.end() ? std::nullopt : std::optional(*found);
+  }
+  bool isMeasured(const Partition& partition) const {
+    const auto leader = input_.sizes.brokers.find(stateOf(partition).leader);
+    return leader != input_.sizes.brokers.end() && leader->second.replicas.contains(partition.name);
+  }
+
+  void note(MoveGoal goal, std::string text, bool isBlocked = false) {
+    plan_.notes.push_back({goal, std::move(text), isBlocked});
+  }
+  void wait(MoveGoal goal, const Partition& partition, std::string why, bool isBlocked = false) {
+    Wait& all = waits_[{goal, std::move(why)}];
+    if (all.count++ == 0) all = {fmt::format("{} ({})", partition.name, bytesText(partition.bytes)), 1, isBlocked};
+  }
+
+  // --- moves
+
+  BalanceStatus::Move moveOf(const Partition& partition, MoveGoal goal, Replacement move) const {
+    return {partition.name, goal, NodeId(move.from), NodeId(move.to), partition.bytes, !input_.isPreview};
+  }
+  void noteRunning(const Partition& partition, MoveGoal goal, Replacement move) {
+    plan_.running.push_back(moveOf(partition, goal, move));
+    all_.add(stateOf(partition).leader, move.to, partition.weight());
+    if (goal == MoveGoal::repair) repairs_.add(stateOf(partition).leader, move.to, partition.weight());
+  }
+  void begin(Partition& partition, MoveGoal goal, Replacement move) {
+    replace(partition, move);
+    plan_.changes.push_back({moveOf(partition, goal, move), partition.next});
+    noteRunning(partition, goal, move);
+  }
+  int64_t runningOf(MoveGoal goal, std::optional<int32_t> from = std::nullopt) const {
+    return std::ranges::count_if(plan_.running, [&](const BalanceStatus::Move& move) {
+      return move.goal == goal && move.from.value() == from.value_or(move.from.value());
+    });
+  }
+
+  bool mayReceive(const Partition& partition, MoveGoal goal, int32_t to) const {
+    const Broker& broker = brokers_.at(to);
+    const bool evictsKept = broker.bytes + partition.bytes - broker.space->logBytes > broker.space->spareBytes;
+    return broker.holds < input_.replicasMax && !(goal >= MoveGoal::racks && evictsKept);
+  }
+  // A repair does not wait for the moves of other goals.
+  bool isFree(const Partition& partition, MoveGoal goal, int32_t to) {
+    Traffic& traffic = goal == MoveGoal::repair ? repairs_ : all_;
+    return input_.isPreview || traffic.admits(stateOf(partition).leader, to, partition.weight());
+  }
+  // A target that has failed is tried again only where no other one is as good.
+  std::optional<int32_t> freeTarget(const Partition& partition, MoveGoal goal, const auto& choose) {
+    const auto accepts = [&](int32_t to) { return mayReceive(partition, goal, to); };
+    const int32_t avoided = stateOf(partition).avoided;
+    const bool hasOther = avoided >= 0 && choose([&](int32_t to) { return to != avoided && accepts(to); }).has_value();
+    return choose(
+        [&](int32_t to) { return !(hasOther && to == avoided) && accepts(to) && isFree(partition, goal, to); });
+  }
+
+  // --- the moves under way
+
+  std::string whyCancelled(const State& state) const {
+    const auto target = input_.brokers.find(state.to);
+    if (target == input_.brokers.end() || target->second.isGivenUp) return fmt::format("broker {} is down", state.to);
+    if (target->second.isSpared) return fmt::format("broker {} is drained or cordoned", state.to);
+    if (isAbove(state.to, std::min(highMark() + 10, 100))) return fmt::format("broker {} is too full", state.to);
+    return state.isStuck ? fmt::format("the copy on broker {} gains no ground", state.to) : "";
+  }
+
+  // A cancellation deletes the new replica, so that one must not have become a copy that counts.
+  void review(Partition& partition) {
+    const State& state = stateOf(partition);
+    const Replacement move{state.from, state.to};
+    const bool isAllowed = allows(std::min(input_.mode, state.mode), state.goal);
+    const bool counts = hasBroker(state.inSync, state.to) || hasBroker(state.eligible, state.to);
+    if (state.leader >= 0 && !counts) {
+      std::string why = isAllowed && input_.outage.empty() ? whyCancelled(state) : "";
+      if (isAllowed && why.empty()) return noteRunning(partition, state.goal, move);
+      plan_.changes.push_back({moveOf(partition, state.goal, move), {}, std::move(why)});
+      return replace(partition, {state.to, state.from});
+    }
+    // The move cannot end without a replica that stays. If that one is lost, the source stays in its place.
+    const std::optional<int32_t> lost = lostReplica(state);
+    const bool hasBoth = hasBroker(state.inSync, state.to) && hasBroker(state.inSync, state.from);
+    if (state.leader >= 0 && lost && hasBoth && allows(std::min(input_.mode, state.mode), MoveGoal::repair)) {
+      replace(partition, {*lost, state.from});
+      return plan_.changes.push_back({moveOf(partition, MoveGoal::repair, {*lost, state.to}), partition.next});
+    }
+    noteRunning(partition, state.goal, move);
+    wait(state.goal, partition, "the move ends when more replicas are in sync; start their brokers", lost.has_value());
+  }
+
+  // --- repair
+
+  std::map<int32_t, PlannedBytes> lostByBroker() const {
+    std::map<int32_t, PlannedBytes> held;
+    for (const Partition& partition : chosen_) {
+      const State& state = stateOf(partition);
+      Replicas holders = state.replicas;
+      if (state.goal != MoveGoal::none) holders.push_back(state.from);
+      for (const int32_t node : holders) {
+        if (!isLost(state, node) && !(input_.brokers.contains(node) && input_.brokers.at(node).isDown)) continue;
+        ++held[node].replicas;
+        held[node].bytes += partition.bytes;
+      }
+    }
+    return held;
+  }
+
+  void describeRepairs(const std::map<int32_t, PlannedBytes>& lost) {
+    for (const auto& [node, held] : lost) {
+      const auto broker = input_.brokers.find(node);
+      const std::string replicas = fmt::format("{} ({})", counted(held.replicas, "replica"), bytesText(held.bytes));
+      const std::string cause = broker == input_.brokers.end() ? "is not registered"
+                                : broker->second.isDown        ? "is down for " + durationText(broker->second.downFor)
+                                                               : "has lost a disk";
+      if (broker != input_.brokers.end() && broker->second.isDown && !broker->second.isOverdue())
+        note(MoveGoal::repair, fmt::format("broker {} {}; after {}, other brokers replace its {}", node, cause,
+                                           durationText(broker->second.delay), replicas));
+      else
+        note(MoveGoal::repair,
+             fmt::format("broker {} {}: {} left, {} moving", node, cause, replicas, runningOf(MoveGoal::repair, node)));
+    }
+    for (const auto& [node, broker] : input_.brokers)
+      if (broker.isOverdue() && !lost.contains(node))
+        note(MoveGoal::repair,
+             fmt::format(
+                 "broker {0} is down and holds no replicas; if it is gone for good, run: mq broker decommission {0}",
+                 node));
+  }
+
+  void repair() {
+    std::vector<Partition*> broken;
+    for (Partition& partition : chosen_)
+      if (stateOf(partition).goal == MoveGoal::none && lostReplica(stateOf(partition))) broken.push_back(&partition);
+    std::ranges::stable_sort(broken, {}, [&](const Partition* partition) { return stateOf(*partition).inSync.size(); });
+    int64_t up = 0, all = 0;
+    for (const auto& [node, broker] : input_.brokers) {
+      up += !broker.isDown;
+      all += !broker.isDown || brokers_.at(node).holds > 0;
+    }
+    for (Partition* partition : broken) repair(*partition, 2 * up > all);
+  }
+
+  void repair(Partition& partition, bool areMostUp) {
+    const State& state = stateOf(partition);
+    const auto waitFor = [&](std::string why, bool isBlocked) {
+      wait(MoveGoal::repair, partition, std::move(why), isBlocked);
+    };
+    if (state.mode == config::BalanceMode::off) return waitFor("the topic has balance.mode=off", false);
+    if (state.leader < 0) return waitFor("there is no leader to copy from; bring a replica back", true);
+    if (state.isMoving) return waitFor("an operator's reassignment is under way", false);
+    if (!input_.outage.empty() && !(areMostUp && state.inSync.size() < state.minInSync)) {
+      const bool lasts = std::ranges::count_if(input_.brokers, [&](const auto& one) {
+                           return one.second.isDown && brokers_.at(one.first).holds > 0;
+                         }) > 1;
+      return waitFor(input_.outage, lasts);
+    }
+    if (!state.whyHeld.empty()) return waitFor(state.whyHeld, state.avoided >= 0);
+    if (!isMeasured(partition))
+      return waitFor("the leader has not told the size; check that the controller reaches it", true);
+
+    const int32_t from = *lostReplica(state);
+    Replicas others = partition.next;
+    std::erase(others, from);
+    const auto possible = [&](int32_t to) { return to != from && mayReceive(partition, MoveGoal::repair, to); };
+    const std::optional<int32_t> ideal = best(partition, others, highMark(), possible);
+    if (!ideal) return waitForTarget(partition);
+    // A busy broker is no reason to lose a rack.
+    const std::optional<int32_t> to = freeTarget(partition, MoveGoal::repair, [&](const auto& accepts) {
+      return best(partition, others, highMark(), [&](int32_t node) {
+        return node != from && inRackOf(node, others) == inRackOf(*ideal, others) && accepts(node);
+      });
+    });
+    if (to) begin(partition, MoveGoal::repair, {from, *to});
+  }
+
+  bool isSettling(int32_t node) const {
+    const RoundInput::Broker& broker = input_.brokers.at(node);
+    return !broker.isDown && !broker.isSpared && !broker.isSettled;
+  }
+
+  void waitForTarget(const Partition& partition) {
+    const auto isOther = [&](int32_t node) { return !hasBroker(partition.next, node); };
+    for (const auto& [node, broker] : input_.brokers)
+      if (isOther(node) && isSettling(node))
+        return wait(MoveGoal::repair, partition, fmt::format("broker {} has only just started", node));
+    wait(MoveGoal::repair, partition,
+         std::ranges::any_of(open_, isOther)
+             ? fmt::format("no broker has room below {}%; add a broker, or free some space", highMark())
+             : "no other broker can take a replica; add or resume one",
+         true);
+  }
+
+  // --- the other goals
+
+  // Partitions that would double within a day stay where they are, if together they would take much of a broker.
+  // Moving them would only fill another one.
+  void findRunaways() {
+    std::map<int32_t, int64_t> growth;
+    const auto doubles = [&](const Partition& partition) { return stateOf(partition).growth > partition.bytes; };
+    for (const Partition& partition : chosen_)
+      if (doubles(partition))
+        for (const int32_t node : partition.present) growth[node] += stateOf(partition).growth;
+    const auto fills = [&](int32_t node) {
+      return brokers_.at(node).space != nullptr && growth[node] > brokers_.at(node).capacity() / 20;
+    };
+    for (const Partition& partition : chosen_)
+      if (doubles(partition) && std::ranges::any_of(partition.present, fills)) runaways_.insert(&partition);
+  }
+
+  bool mayMove(const Partition& partition, MoveGoal goal, int32_t from) const {
+    const State& state = stateOf(partition);
+    if (state.mode != config::BalanceMode::on || state.isMoving || partition.next != partition.present) return false;
+    if (state.leader < 0 || state.replicas.size() < 2 || !state.whyHeld.empty() || runaways_.contains(&partition))
+      return false;
+    if (goal >= MoveGoal::racks &&
+        (state.hasMovedLately || !input_.brokers.contains(from) || input_.brokers.at(from).isSpared))
+      return false;
+    // A follower with a full disk has fallen out of the ISR.
+    const auto isSound = [&](int32_t node) {
+      return hasBroker(state.inSync, node) || (node == from && goal == MoveGoal::disk);
+    };
+    return std::ranges::all_of(state.replicas, isSound) && isMeasured(partition);
+  }
+
+  void balance() {
+    if (!input_.outage.empty()) return note(MoveGoal::none, "balancing waits: " + input_.outage);
+    if (!input_.knowsGrowth)
+      return note(MoveGoal::none, "balancing waits until the controller has seen how fast the partitions grow");
+    findRunaways();
+    for (const int32_t node : fullBrokers()) relieve(node);
+    if (runningOf(MoveGoal::repair) > 0)
+      return note(MoveGoal::none, "the spread over racks and brokers waits for the repairs");
+    if (!input_.whyResting.empty())
+      return note(MoveGoal::none, "the spread over racks and brokers waits: " + input_.whyResting);
+    if (std::ranges::all_of(input_.brokers, [](const auto& one) { return one.second.rack.has_value(); }))
+      for (Partition& partition : chosen_) restoreRacks(partition);
+    spread();
+    for (const MoveGoal goal : {MoveGoal::racks, MoveGoal::spread})
+      if (const int64_t count = runningOf(goal); count > 0)
+        note(goal, fmt::format(
+                       "{} {}", counted(count, "replica moves", "replicas move"),
+                       goal == MoveGoal::racks ? "into a rack that the partition lacks" : "to brokers that hold less"));
+  }
+
+  void relieve(int32_t from) {
+    const Sizes::Broker& space = *brokers_.at(from).space;
+    bool hasWay = false, hasRunaway = false;
+    for (Partition* partition : largestOn(from)) {
+      if (!isAbove(from, highMark())) break;
+      hasRunaway |= runaways_.contains(partition);
+      if (!mayMove(*partition, MoveGoal::disk, from)) continue;
+      const auto choose = [&](const auto& accepts) { return relief(*partition, from, accepts); };
+      hasWay |= choose([&](int32_t to) { return mayReceive(*partition, MoveGoal::disk, to); }).has_value();
+      if (const std::optional<int32_t> to = freeTarget(*partition, MoveGoal::disk, choose))
+        begin(*partition, MoveGoal::disk, {from, *to});
+    }
+    const int64_t moving = runningOf(MoveGoal::disk, from),
+                  onePercent = std::max<int64_t>(brokers_.at(from).capacity() / 100, 1);
+    const std::string state =
+        fmt::format("broker {} is {}% full", from, std::min<int64_t>(space.logBytes / onePercent, 100));
+    if (moving > 0 || hasWay)
+      return note(MoveGoal::disk, fmt::format("{}: {} moving", state, counted(moving, "replica")));
+    if (std::ranges::any_of(std::views::keys(input_.brokers), [&](int32_t node) { return isSettling(node); }))
+      return note(MoveGoal::disk, state + ", and waits for a broker that has only just started");
+    note(MoveGoal::disk,
+         state +
+             (hasRunaway
+                  ? ", and its replicas grow too fast to be moved; lower their retention, or set a quota"
+                  : fmt::format(
+                        ", and none of its replicas can move to a broker below {}%; add a broker, or lower a retention",
+                        lowMark())),
+         true);
+  }
+
+  void restoreRacks(Partition& partition) {
+    const std::optional<Replacement> ideal = lessCrowded(partition);
+    if (!ideal || !mayMove(partition, MoveGoal::racks, ideal->from)) return;
+    const std::optional<int32_t> to = freeTarget(partition, MoveGoal::racks, [&](const auto& accepts) {
+      return lessCrowded(partition, accepts).transform([](Replacement move) { return move.to; });
+    });
+    if (to) begin(partition, MoveGoal::racks, {ideal->from, *to});
+  }
+
+  double fillOf(int32_t node, int64_t moreBytes) const {
+    return static_cast<double>(brokers_.at(node).bytes + moreBytes) /
+           static_cast<double>(brokers_.at(node).capacity() + 1);
+  }
+
+  bool spreadOne(int32_t from, int32_t to) {
+    const int64_t gap = brokers_.at(from).weight() - brokers_.at(to).weight();
+    Partition* choice = nullptr;
+    std::pair<int64_t, int64_t> rankOfChoice;
+    for (const auto& [topic, share] : brokers_.at(from).topics) {
+      for (Partition* partition : share.chosen) {
+        const std::pair rank(share.holds - shareOf(to, topic).holds, partition->bytes);
+        if ((choice != nullptr && rank <= rankOfChoice) || 2 * partition->weight() > gap ||
+            hasBroker(partition->next, to))
+          continue;
+        if (!keepsRacks(*partition, {from, to}) || !hasRoom(to, *partition, lowMark()) ||
+            !isFree(*partition, MoveGoal::spread, to))
+          continue;
+        if (fillOf(to, partition->bytes) > std::max(fillOf(from, -partition->bytes), 0.5)) continue;
+        if (!mayReceive(*partition, MoveGoal::spread, to) || !mayMove(*partition, MoveGoal::spread, from)) continue;
+        choice = partition;
+        rankOfChoice = rank;
+      }
+    }
+    if (choice != nullptr) begin(*choice, MoveGoal::spread, {from, to});
+    return choice != nullptr;
+  }
+
+  // From the heaviest broker to the lightest. A pair without a move is not tried again.
+  void spread() {
+    std::set<std::pair<int32_t, int32_t>> tried;
+    const auto weightOf = [&](int32_t node) { return brokers_.at(node).weight(); };
+    const auto spreadNext = [&] {
+      Replicas byWeight = open_;
+      std::ranges::stable_sort(byWeight, {}, weightOf);
+      for (const int32_t from : byWeight | std::views::reverse) {
+        const int64_t tolerated =
+            std::max(weightOf(from) / 5, std::min(kUnevenWeight, brokers_.at(from).capacity() / 10));
+        for (const int32_t to : byWeight) {
+          if (weightOf(from) - weightOf(to) <= tolerated) break;
+          if (!tried.contains({from, to}) && spreadOne(from, to)) return true;
+          tried.emplace(from, to);
+        }
+      }
+      return false;
+    };
+    while (spreadNext()) continue;
+  }
+
+  const RoundInput& input_;
+  std::vector<const State*> states_;  // in the order of chosen_
+  std::set<const Partition*> runaways_;
+  Traffic all_, repairs_;
+  std::map<std::pair<MoveGoal, std::string>, Wait> waits_;
+  RoundPlan plan_;
+};
+
+}  // namespace
+
+bool allows(config::BalanceMode mode, MoveGoal goal) {
+  return mode >= (goal == MoveGoal::repair ? config::BalanceMode::repair : config::BalanceMode::on);
+}
+
+RoundPlan planRound(const RoundInput& input) {
+  Racks targets, others;
+  for (const auto& [id, broker] : input.brokers) {
+    const bool isTarget = !broker.isDown && !broker.isSpared && broker.isSettled && input.sizes.brokers.contains(id);
+    (isTarget ? targets : others)[id] = broker.rack;
+  }
+  Assignment assigned;
+  for (const auto& [name, partition] : input.partitions)
+    assigned.emplace_hint(assigned.end(), name, partition.replicas);
+  return RoundPlanner(input, targets, others, assigned).run();
+}
+
+}  // namespace mq::controller

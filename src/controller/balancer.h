@@ -1,0 +1,79 @@
+// Balancer: the duty of the active controller that repairs and balances replicas. Each round asks the brokers for their
+// sizes, plans (balance_round.h), and commits the moves as reassignments that carry their goal. It stores no plan, and
+// a round without moves writes nothing. On shard 0.
+#pragma once
+#include <functional>
+
+#include "controller/balance_clocks.h"
+#include "controller/peers.h"
+#include "controller/planner.h"
+#include "runtime/coro.h"
+#include "runtime/shard.h"
+#include "storage/waiters.h"
+
+namespace mq::controller {
+
+// The reports of the brokers that are up and respond.
+Co<std::vector<SpaceReport>> measureBrokers(Peers& peers, metadata::ImageRef image);
+Sizes sizesOf(const metadata::Image& image, const std::vector<SpaceReport>& reports, int32_t highPercent);
+
+class Balancer {
+ public:
+  struct Office {
+    std::function<bool()> lasts;
+    std::function<kj::Promise<bool>(std::function<Plan<std::monostate>(Now)>)> commit;  // false: it may have failed
+  };
+
+  // `committed` is the node's image at any time. All arguments outlive this object.
+  Balancer(Shard& shard, const Planner& planner, const metadata::ImageRef& committed, Peers* peers);
+
+  void observe();  // on every node, whenever the image has changed
+  Co<void> run(Office office);
+  void noteRequest(const AlterReassignmentsResponse& response,
+                   const AlterReassignmentsRequest& request);  // an operator's
+  Co<Result<BalanceStatus>> describe();
+  std::vector<std::string> blocked() const;
+
+ private:
+  // What one term of office knows of a partition beyond its metadata.
+  struct Memo {
+    Instant heldUntil, restsUntil;
+    std::string whyHeld;
+    Duration pause{0};  // after its last failed move
+    int32_t avoided = -1;
+    std::optional<Instant> awaySince;
+    std::optional<std::pair<int64_t, Instant>> leastLag;  // of its move, in bytes, and since when
+  };
+  struct Sample {
+    Instant at;
+    std::vector<SpaceReport> reports;
+  };
+  struct Term {
+    std::map<TopicIdPartition, Memo> memos;
+    std::shared_ptr<const Sample> older, newer;  // an hour apart, for the growth of partitions
+    std::optional<Instant> foreignMoveAt;
+    std::vector<TopicIdPartition> running;
+    BalanceStatus status;
+    std::optional<std::pair<Instant, BalanceStatus>> described;  // the last round that was asked for, and its beginning
+    bool isAsked = false;
+    bool hasChanged = false;  // the last round has planned something
+  };
+  struct Round;
+
+  config::BalanceMode modeOf(const metadata::Image& image, const config::BrokerSettings& settings) const;
+  std::vector<int64_t> triggers(const config::BrokerSettings& settings) const;
+  Co<void> runRound(Office& office, Term& term);
+  Plan<std::monostate> decide(Now now, Round& round) const;
+  BalanceStatus statusOf(const Round& round) const;
+  void remember(Term& term, const Round& round, const RoundPlan::Change& change);
+
+  Shard& shard_;
+  const Planner& planner_;
+  const metadata::ImageRef& committed_;
+  Peers* const peers_;
+  BalanceClocks clocks_;
+  std::shared_ptr<Term> term_;  // null: this node is not the active controller
+  storage::Waiters asked_;
+};
+
+}  // namespace mq::controller

@@ -1,0 +1,136 @@
+"""The controller repairs and balances by itself: a dead broker, a new one, a full one, and what an operator sees of it."""
+import json
+import os
+
+from support.api import with_api
+from support.disks import disk_cluster
+from support.quorum import Quorum
+from support.tiered import settings
+from support.traffic import place, send
+from support.wire import eventually
+
+WITHIN = int(os.environ.get("TW", 90))
+QUICK = settings(balance_repair_after_ms=3000, broker_session_timeout_ms=3000, shards=1, offsets_topic_num_partitions=1)
+SEGMENTS = dict(segment_bytes=1 << 20, compression_type="producer")
+
+
+def status(cluster):
+    return json.loads(cluster.mq("cluster", "balance", "--status", "-J").stdout)
+
+
+def notes(cluster):
+    return "\n".join(note["text"] for note in status(cluster)["notes"])
+
+
+def holders(cluster, topic):
+    return {broker for row in cluster.describe(topic).values() for broker in row["replicas"]}
+
+
+def set_all(cluster, *words):
+    cluster.mq("config", "set", "--all-brokers", *words)
+
+
+def fill(cluster, topic, megabytes, partition=0):
+    assert send(cluster.leader(topic, partition), topic, partition, batches=2 * megabytes, value=os.urandom(500_000)) >= megabytes * 10**6
+
+
+def slow_repair(cluster, dead):
+    """The topic t is on the first three brokers, and its repair has begun."""
+    set_all(cluster, "balance.bytes.per.second=1000")
+    place(cluster.any(), "t", sorted(cluster.serving)[:3], **SEGMENTS)
+    fill(cluster, "t", 6)
+    cluster[dead].kill()
+    assert eventually(lambda: "1 moving" in notes(cluster), WITHIN), notes(cluster)
+
+
+def test_a_dead_broker_is_replaced_through_a_failover_and_returns():
+    with Quorum(3, *QUICK, "--set=balance.mode=repair", brokers=4) as cluster:
+        slow_repair(cluster, 6)
+        assert "t-0 (6.0 MB) moves from broker 6 to broker 7" in cluster.mq("cluster", "balance", "--status").stdout
+        assert "repair: from broker 6 to broker 7" in cluster.events("reassignment-began")
+        active = next(number for number in cluster.voters if f"node {number} is the active controller" in cluster[number].log())
+        cluster[active].kill()
+        assert eventually(lambda: cluster.mq("config", "set", "--all-brokers", "balance.bytes.per.second=50M", check=False).returncode == 0, WITHIN)
+        assert eventually(lambda: holders(cluster, "t") == {4, 5, 7}, WITHIN), notes(cluster)
+        assert "holds no replicas" in notes(cluster)
+        assert "throttled" not in cluster.mq("config", "list", "--all-brokers", check=False).stdout
+        cluster.start()
+        assert eventually(lambda: not (cluster[6].data / "t-0").exists(), WITHIN)
+        cluster.mq("cluster", "health", "--wait", str(WITHIN))
+        assert len(cluster.mq("consume", "t", "-e", "-f", r"%o\n").stdout.split()) == 12
+
+
+def test_one_setting_stops_the_moves_and_the_status_becomes_a_preview():
+    with Quorum(1, *QUICK, brokers=4) as cluster:
+        slow_repair(cluster, 4)
+        assert "is moving replicas" in cluster.mq("cluster", "finalize", "cluster.version=5", "--downgrade", check=False).stderr
+        set_all(cluster, "balance.mode=off")
+        assert eventually(lambda: holders(cluster, "t") == {2, 3, 4}, WITHIN)
+        assert [(move["topic"], move["to"], move["running"]) for move in status(cluster)["moves"]] == [("t", 5, False)]
+        assert holders(cluster, "t") == {2, 3, 4}
+
+        cluster.mq("cluster", "finalize", "cluster.version=5", "--downgrade")
+        assert eventually(lambda: "with cluster.version 6 and" in notes(cluster), WITHIN)
+        cluster[4].start()
+        assert "balance.mode is repair" in cluster.mq("cluster", "finalize", "cluster.version=6").stderr
+
+
+def test_an_operator_can_cancel_a_move_and_a_topic_can_opt_out():
+    with Quorum(1, *QUICK, "--set=balance.mode=repair", brokers=4) as cluster:
+        place(cluster.any(), "fixed", [2, 3, 4], balance_mode="off")
+        slow_repair(cluster, 4)
+        set_all(cluster, "balance.repair.after.ms=2m")
+        cluster.mq("reassign", "cancel", "t")
+        set_all(cluster, "balance.repair.after.ms=3s")
+        assert eventually(lambda: "an operator has cancelled" in notes(cluster), WITHIN), notes(cluster)
+        assert "the topic has balance.mode=off" in notes(cluster)
+        assert holders(cluster, "t") == holders(cluster, "fixed") == {2, 3, 4}
+
+
+def test_a_new_broker_is_filled_while_health_and_scripts_go_on():
+    with Quorum(1, *QUICK, brokers=2, prepare=with_api) as cluster:
+        set_all(cluster, "balance.bytes.per.second=1000")
+        place(cluster.any(), "t", *[[2, 3]] * 30, **SEGMENTS)
+        for partition in range(30):
+            fill(cluster, "t", 2, partition)
+        cluster.add(4)
+        assert eventually(lambda: cluster[2].api.get("/reassignments")["total"] > 1, WITHIN), notes(cluster)
+        moving = cluster[2].api.get("/reassignments")["items"][-1]
+        assert moving["goal"] == "spread" and moving["adding"] == [4]
+        cluster.mq("cluster", "health", "--wait", "20")
+        cluster.mq("leader", "transfer", f"t:{moving['partition']}", "--to", "3")
+        assert cluster.describe("t")[moving["partition"]]["leader"] == 3
+
+        cluster.add(5)
+        assert "is not drained" in cluster.mq("broker", "check-empty", "5", check=False).stderr or 5 in holders(cluster, "t")
+        set_all(cluster, "balance.bytes.per.second=50M")
+        assert eventually(lambda: cluster[2].api.get("/reassignments")["total"] == 0 and 4 in holders(cluster, "t"), WITHIN)
+        cluster.wait_equal("t")
+
+
+def test_a_blocked_repair_names_its_remedy_on_every_node():
+    with Quorum(1, *QUICK, brokers=3) as cluster:
+        cluster.create("t")
+        cluster[4].kill()
+        assert eventually(lambda: "no other broker can take a replica; add or resume one" in notes(cluster), WITHIN), notes(cluster)
+        assert eventually(lambda: "balance-blocked" in cluster.mq("doctor", "-J", check=False).stdout, WITHIN)
+        cluster.add(5)
+        assert eventually(lambda: holders(cluster, "t") == {2, 3, 5}, WITHIN)
+        assert eventually(lambda: "balance-blocked" not in cluster.mq("doctor", "-J", check=False).stdout, WITHIN)
+
+
+def test_a_full_broker_is_relieved_and_no_plan_fills_it():
+    small = settings(disk_reserve_bytes=0, disk_free_min_bytes=1 << 20, balance_mode="off")
+    with disk_cluster(1, *QUICK, *small, nodes=1, brokers=3, size="256m") as cluster:
+        cluster[2].disks[0].resize("32m")
+        place(cluster.any(), "t", *[[3, 2]] * 4, **SEGMENTS)
+        for partition in range(4):
+            fill(cluster, "t", 7, partition)
+        place(cluster.any(), "u", *[[3, 4]] * 12)
+        plan = json.loads(cluster.mq("reassign", "plan").stdout)["partitions"]
+        assert any(row["topic"] == "t" and 2 not in row["replicas"] for row in plan), plan
+        assert "no broker has room" in cluster.mq("broker", "decommission", "4", "--dry-run", check=False).stderr
+        set_all(cluster, "balance.mode=on")
+        assert eventually(lambda: "disk: from broker 2 to broker 4" in cluster.events("reassignment-began"), WITHIN), notes(cluster)
+        assert eventually(lambda: not status(cluster)["moves"], WITHIN)
+        cluster.wait_equal("t")

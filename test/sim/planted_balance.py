@@ -1,0 +1,43 @@
+#!/usr/bin/env python3
+"""Takes out the guards of the balancer, one at a time.
+
+    test/sim/planted_balance.py [--list] [--seeds 100] [--build build] [NAME...]        in a tree without changes
+
+A name begins with "seeds" if `mq_sim --balance` must notice, and with "unit" if the tests of a round must.
+"""
+import pathlib
+import sys
+
+import planting
+
+ROUND, CLOCKS = "src/controller/balance_round.cc", "src/controller/balance_clocks.cc"
+LAYOUT = "src/controller/replica_layout.cc"
+
+FAULTS = {
+    "seeds: no delay": (CLOCKS, "times.day() : times.delay", "times.day() : times.delay / 10"),
+    "seeds: flapping prevents a repair": (CLOCKS, "clock.earlier += now - clock.since;", "clock.earlier = 0s;"),
+    "seeds: an outage is repaired": (CLOCKS, "3 * down.size() >= all", "down.size() >= all"),
+    "seeds: an operator's move is replaced": (ROUND, "if (state.isMoving) return waitFor(", "if (state.isStuck) return waitFor("),
+    "seeds: off cancels nothing": (ROUND, "if (isAllowed && why.empty())", "if (why.empty())"),
+    "seeds: a drained broker is a target": (ROUND, "!broker.isSpared && broker.isSettled", "broker.isSettled"),
+    "seeds: a move loses a rack": (LAYOUT, "return rackOf(move.from) == rackOf(move.to) ||", "return move.from != move.to ||"),
+    "seeds: a survivor is filled": (LAYOUT, "return fitsOnDisk && !isAbove(node, percent, partition.bytes);", "return fitsOnDisk || percent > 0;"),
+    "unit: moves never end": (ROUND, "2 * partition->weight() > gap", "gap < 0"),
+    "unit: a copy that counts is cancelled": (ROUND, "state.leader >= 0 && !counts", "state.leader >= 0 && (!counts || state.from >= 0)"),
+    "unit: a leaderless move is cancelled": (ROUND, "state.leader >= 0 && !counts", "!counts"),
+    "unit: a runaway partition moves": (ROUND, "runaways_.insert(&partition);", "runaways_.clear();"),
+    "unit: no pace": (ROUND, "return input_.isPreview || traffic", "return !input_.isPreview || traffic"),
+}
+
+TARGETS = ["test/sim/cluster/mq_sim", "test/unit/controller/controller_test"]
+
+
+def hunt(directory: str, seeds: int) -> list[str]:
+    if planting.planted_name(FAULTS).startswith("seeds"):
+        return planting.broken_seeds(directory, "--balance", seeds)
+    ran = planting.run([pathlib.Path(directory).resolve() / TARGETS[1], "--test-case=balance round*"], timeout=600)
+    return ["the tests of a round"] if ran.returncode != 0 else []
+
+
+if __name__ == "__main__":
+    sys.exit(planting.main(__doc__, FAULTS, TARGETS, 100, hunt))

@@ -1,0 +1,273 @@
+// The balancer's rounds on random clusters with unequal disks and moves in flight, and on the cases of its guards.
+#include "controller/balance_round.h"
+
+#include <numeric>
+#include <ranges>
+
+#include <doctest/doctest.h>
+
+#include "base/random.h"
+#include "controller/reassign_plan.h"
+
+namespace mq::controller {
+namespace {
+
+using metadata::MoveGoal;
+constexpr int64_t kGB = 1'000'000'000;
+
+class BalancedCluster {
+ public:
+  RoundInput input;
+  std::map<int32_t, int64_t> capacities;
+  std::map<TopicPartition, int64_t> sizes;
+
+  void addBroker(int32_t id, int64_t capacity, std::optional<std::string> rack = std::nullopt) {
+    input.brokers[id] = {.rack = std::move(rack), .delay = 30s};
+    capacities[id] = capacity;
+  }
+  RoundInput::Partition& add(const std::string& topic, const Replicas& replicas, int64_t bytes) {
+    const TopicPartition name{topic, static_cast<int32_t>(sizes.size())};
+    sizes[name] = bytes;
+    return input.partitions[name] = {.replicas = replicas,
+                                     .inSync = replicas,
+                                     .leader = replicas.front(),
+                                     .minInSync = replicas.size() > 2 ? size_t{2} : 1};
+  }
+  void kill(int32_t id) {
+    input.brokers[id].isDown = true;
+    input.brokers[id].downFor = 30s;
+    for (auto& [name, partition] : input.partitions) {
+      std::erase(partition.inSync, id);
+      partition.leader = partition.inSync.empty() ? -1 : partition.inSync.front();
+    }
+  }
+  static void beginMove(RoundInput::Partition& partition, MoveGoal goal, int32_t from, int32_t to) {
+    std::ranges::replace(partition.replicas, from, to);
+    partition.isMoving = true;
+    partition.goal = goal;
+    partition.from = from;
+    partition.to = to;
+  }
+  static void endMove(RoundInput::Partition& partition) {
+    std::ranges::replace(partition.inSync, partition.from, partition.to);
+    if (!hasBroker(partition.inSync, partition.to)) partition.inSync.push_back(partition.to);
+    partition.leader = partition.inSync.front();
+    partition.isMoving = false;
+    partition.goal = MoveGoal::none;
+  }
+
+  void measure() {
+    input.sizes.brokers.clear();
+    for (const auto& [id, broker] : input.brokers)
+      if (!broker.isDown) input.sizes.brokers[id].freeBytes = capacities.at(id);
+    for (const auto& [name, partition] : input.partitions) {
+      for (const int32_t node : partition.inSync) {
+        Sizes::Broker& space = input.sizes.brokers.at(node);
+        space.replicas[name] = sizes.at(name);
+        space.logBytes += sizes.at(name);
+        space.freeBytes -= sizes.at(name);
+      }
+    }
+    for (auto& [id, space] : input.sizes.brokers) space.diskFreeBytes = space.freeBytes;
+  }
+  RoundPlan plan() {
+    measure();
+    return planRound(input);
+  }
+
+  int64_t bytesOn(int32_t node) const {
+    int64_t bytes = 0;
+    for (const auto& [name, partition] : input.partitions)
+      bytes += hasBroker(partition.replicas, node) ? sizes.at(name) : 0;
+    return bytes;
+  }
+  std::tuple<int64_t, int64_t, int64_t, double> disorder() const {
+    int64_t lost = 0, excess = 0, pairs = 0;
+    std::map<int32_t, double> weights;
+    for (const auto& [name, partition] : input.partitions) {
+      for (const int32_t node : partition.replicas) {
+        lost += input.brokers.at(node).isDown;
+        weights[node] += static_cast<double>(sizes.at(name) + kReplicaWeight);
+        pairs += std::ranges::count(partition.replicas, input.brokers.at(node).rack,
+                                    [&](int32_t other) { return input.brokers.at(other).rack; });
+      }
+    }
+    double squares = 0;
+    for (const auto& [node, weight] : weights) {
+      squares += weight * weight;
+      if (!input.brokers.at(node).isDown)
+        excess += std::max<int64_t>(bytesOn(node) - capacities.at(node) / 100 * 80, 0);
+    }
+    return {lost, excess, pairs, squares};
+  }
+};
+
+BalancedCluster randomCluster(Prng& random) {
+  BalancedCluster cluster;
+  const auto brokers = static_cast<int32_t>(random.between(4, 12));
+  const uint64_t racks = random.below(5);
+  for (int32_t id = 1; id <= brokers; ++id)
+    cluster.addBroker(id, static_cast<int64_t>(random.between(2, 10)) * 100 * kGB,
+                      racks > 0 ? std::optional(std::to_string(id % racks)) : std::nullopt);
+  for (uint64_t left = random.between(5, 120); left > 0; --left) {
+    const auto bytes = static_cast<int64_t>(random.below(random.chance(1, 8) ? 90'000 : 9000)) * 1'000'000;
+    Replicas replicas;
+    for (uint64_t tries = random.between(1, 4); tries > 0; --tries) {
+      const auto node = static_cast<int32_t>(random.between(1, random.chance(1, 2) ? 3 : brokers - 1));
+      if (!hasBroker(replicas, node) && cluster.bytesOn(node) + bytes < cluster.capacities[node])
+        replicas.push_back(node);
+    }
+    if (!replicas.empty()) cluster.add(fmt::format("t{}", left % 5), replicas, bytes);
+  }
+  if (random.chance(1, 2)) cluster.kill(static_cast<int32_t>(random.between(1, brokers)));
+  cluster.input.brokers[static_cast<int32_t>(random.between(1, brokers))].isSpared = random.chance(1, 3);
+  return cluster;
+}
+
+BalancedCluster fourBrokers() {
+  BalancedCluster cluster;
+  for (int32_t id = 1; id <= 4; ++id) cluster.addBroker(id, 100 * kGB);
+  return cluster;
+}
+
+bool hasBlocked(const RoundPlan& plan, std::string_view text) {
+  return std::ranges::any_of(plan.notes, [&](const auto& note) { return note.isBlocked && note.text.contains(text); });
+}
+
+}  // namespace
+
+TEST_CASE("balance round: each move lowers the disorder, keeps the room and the pace, and the moves end") {
+  std::map<MoveGoal, int> moves;
+  for (uint64_t seed = 1; seed <= 300; ++seed) {
+    CAPTURE(seed);
+    Prng random(seed);
+    BalancedCluster cluster = randomCluster(random);
+    for (int rounds = 0;; ++rounds) {
+      REQUIRE(rounds < 1000);
+      const RoundPlan plan = cluster.plan();
+      if (plan.running.empty()) break;
+      for (const RoundPlan::Change& change : plan.changes) {
+        const int32_t from = change.move.from.value(), to = change.move.to.value();
+        RoundInput::Partition& partition = cluster.input.partitions.at(change.move.partition);
+        REQUIRE((!partition.isMoving && partition.leader >= 0 && partition.replicas.size() > 1));
+        REQUIRE((!cluster.input.brokers.at(to).isDown && !cluster.input.brokers.at(to).isSpared));
+        const auto before = cluster.disorder();
+        BalancedCluster::beginMove(partition, change.move.goal, from, to);
+        REQUIRE(partition.replicas == change.replicas);
+        REQUIRE(cluster.disorder() < before);
+        if (change.move.goal != MoveGoal::repair) REQUIRE(std::get<2>(cluster.disorder()) <= std::get<2>(before));
+        REQUIRE(cluster.bytesOn(to) <= cluster.capacities[to] / 100 * (change.move.goal == MoveGoal::repair ? 80 : 70));
+        ++moves[change.move.goal];
+      }
+      std::map<std::pair<NodeId, bool>, std::vector<int64_t>> incoming;
+      for (const BalanceStatus::Move& move : plan.running)
+        incoming[{move.to, move.goal == MoveGoal::repair}].push_back(move.bytes + kReplicaWeight);
+      for (const auto& [key, weights] : incoming)
+        REQUIRE((weights.size() == 1 ||
+                 std::accumulate(weights.begin(), weights.end(), int64_t{0}) <= 20 * kReplicaWeight));
+      for (auto& [name, partition] : cluster.input.partitions)
+        if (partition.isMoving && random.chance(1, 2)) BalancedCluster::endMove(partition);
+    }
+  }
+  for (const MoveGoal goal : {MoveGoal::repair, MoveGoal::disk, MoveGoal::racks, MoveGoal::spread})
+    CHECK(moves[goal] > 20);
+}
+
+TEST_CASE("balance round: a repair waits for the delay, the mode, a leader, an operator and an outage") {
+  BalancedCluster cluster = fourBrokers();
+  RoundInput::Partition& partition = cluster.add("t", {1, 2, 3}, kGB);
+  cluster.kill(3);
+  REQUIRE(cluster.plan().changes.at(0).replicas == Replicas{1, 2, 4});
+  SUBCASE("delay") { cluster.input.brokers[3].downFor = 29s; }
+  SUBCASE("mode") { cluster.input.mode = config::BalanceMode::off; }
+  SUBCASE("the topic's mode") { partition.mode = config::BalanceMode::off; }
+  SUBCASE("leader") { partition.leader = -1; }
+  SUBCASE("operator") { partition.isMoving = true; }
+  SUBCASE("pause") { partition.whyHeld = "cancelled"; }
+  SUBCASE("new target") { cluster.input.brokers[4].isSettled = false; }
+  SUBCASE("limit of partitions") { cluster.input.replicasMax = 0; }
+  SUBCASE("outage") { cluster.input.outage = "many are down"; }
+  SUBCASE("room") {
+    cluster.add("large", {4}, 80 * kGB);
+    CHECK(hasBlocked(cluster.plan(), "no broker has room below 80%"));
+  }
+  CHECK(cluster.plan().changes.empty());
+}
+
+TEST_CASE("balance round: in an outage, a partition that refuses writes is repaired while most brokers run") {
+  BalancedCluster cluster = fourBrokers();
+  cluster.addBroker(5, 100 * kGB);
+  cluster.add("t", {1, 2, 3}, kGB);
+  cluster.add("u", {4, 1, 5}, kGB);
+  cluster.kill(2);
+  cluster.kill(3);
+  cluster.input.outage = "many are down";
+  CHECK(cluster.plan().changes.size() == 1);
+  cluster.kill(5);
+  CHECK(cluster.plan().changes.empty());
+}
+
+TEST_CASE("balance round: a busy broker is no reason to lose a rack") {
+  BalancedCluster cluster;
+  for (int32_t id = 1; id <= 6; ++id) cluster.addBroker(id, 1000 * kGB, std::to_string(id % 3));
+  for (int count = 0; count < 5; ++count) cluster.add("t", {1, 2, 3}, 30 * kGB);
+  cluster.kill(3);
+  const RoundPlan plan = cluster.plan();
+  REQUIRE(plan.changes.size() == 1);
+  CHECK(plan.changes[0].replicas == Replicas{1, 2, 6});
+}
+
+TEST_CASE("balance round: a move is cancelled only while its new replica does not count") {
+  BalancedCluster cluster = fourBrokers();
+  RoundInput::Partition& partition = cluster.add("t", {1, 2}, kGB);
+  BalancedCluster::beginMove(partition, MoveGoal::spread, 2, 3);
+  CHECK(cluster.plan().changes.empty());
+  SUBCASE("mode") { cluster.input.mode = config::BalanceMode::repair; }
+  SUBCASE("drained") { cluster.input.brokers[3].isSpared = true; }
+  SUBCASE("down") { cluster.input.brokers[3].isGivenUp = true; }
+  SUBCASE("stuck") { partition.isStuck = true; }
+  SUBCASE("full") { cluster.add("large", {3}, 90 * kGB); }
+  CHECK(cluster.plan().changes.at(0).replicas.empty());
+  partition.eligible = {3};
+  CHECK(cluster.plan().changes.empty());
+  partition.eligible.clear();
+  partition.leader = -1;
+  CHECK(cluster.plan().changes.empty());
+}
+
+TEST_CASE("balance round: if the replica that stays is lost, the source of the move takes its place") {
+  BalancedCluster cluster = fourBrokers();
+  RoundInput::Partition& partition = cluster.add("t", {3, 2}, kGB);
+  BalancedCluster::beginMove(partition, MoveGoal::spread, 2, 4);
+  partition.inSync.push_back(4);
+  cluster.kill(3);
+  CHECK(cluster.plan().changes.at(0).replicas == Replicas{2, 4});
+}
+
+TEST_CASE("balance round: a partition that would fill the next broker too stays") {
+  BalancedCluster cluster = fourBrokers();
+  RoundInput::Partition& large = cluster.add("t", {1, 2}, 50 * kGB);
+  cluster.add("sole", {1}, 35 * kGB);
+  CHECK(cluster.plan().changes.at(0).move.goal == MoveGoal::disk);
+  large.growth = 60 * kGB;
+  CHECK(cluster.plan().changes.empty());
+  CHECK(hasBlocked(cluster.plan(), "grow too fast"));
+}
+
+TEST_CASE("balance round: an operator's plan relieves a full broker, and fills none") {
+  BalancedCluster cluster = fourBrokers();
+  for (int count = 0; count < 3; ++count) cluster.add("large", {1}, 30 * kGB);
+  for (int count = 0; count < 20; ++count) cluster.add("small", {2}, 3 * kGB);
+  cluster.add("other", {3}, 69 * kGB);
+  cluster.measure();
+  Assignment present;
+  for (const auto& [name, partition] : cluster.input.partitions) present[name] = partition.replicas;
+  const Racks alive = {{1, {}}, {2, {}}, {3, {}}, {4, {}}};
+  const Result<Assignment> emptied = planReassignment(alive, present, {.away = {3, 4}}, {}, cluster.input.sizes);
+  CHECK(emptied.failure().message.contains("no broker has room"));
+  const Result<Assignment> plan = planReassignment(alive, present, {.balance = true}, {}, cluster.input.sizes);
+  for (const auto& [name, replicas] : *plan) cluster.input.partitions.at(name).replicas = replicas;
+  for (int32_t id = 1; id <= 4; ++id) CHECK(cluster.bytesOn(id) <= 70 * kGB);
+}
+
+}  // namespace mq::controller
