@@ -7,6 +7,7 @@
 #include "controller/dynamic_config.h"
 #include "coordinator/group_coordinator.h"
 #include "coordinator/transaction_coordinator.h"
+#include "security/usage.h"
 
 namespace mq::admin {
 
@@ -26,10 +27,20 @@ Co<void> awaitLoad(Context& context, Coordinator& (Context::*coordinatorOf)(uint
   }
 }
 
+// Without ACLs, the lines of clients that have not logged in would only repeat the metrics of the topics.
+security::UsageTable::Options usageOptionsOf(Context& context) {
+  const auto nameOfTopic = [&context](const TopicId& id) {
+    const metadata::TopicRef topic = context.image().topic(id);
+    return topic != nullptr ? topic->name : id.toString();  // deleted during the request
+  };
+  return {.nameOfTopic = nameOfTopic, .logsAnonymous = context.authorizer().policy().isOn};
+}
+
 }  // namespace
 
 Context::Context(Shard& shard, ContextOptions options, controller::MetadataFeed& feed,
-                 controller::ControllerClient controller, std::vector<coordinator::CoordinatorShard> shards)
+                 controller::ControllerClient controller, std::vector<coordinator::CoordinatorShard> shards,
+                 metrics::Registry& registry)
     : shard_(shard),
       options_(std::move(options)),
       feed_(feed),
@@ -37,7 +48,8 @@ Context::Context(Shard& shard, ContextOptions options, controller::MetadataFeed&
       shards_(std::move(shards)),
       config_(options_.config),
       audit_(shard),
-      authorizer_(security::AccessPolicy::of(settings().security), audit_) {
+      authorizer_(security::AccessPolicy::of(settings().security), audit_),
+      usage_(std::make_unique<security::UsageTable>(shard, registry, usageOptionsOf(*this))) {
   subscription_ = feed_.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
     if (controller::changesConfigOf(node(), delta)) config_ = controller::configOf(node(), options_.config, *image);
     authorizer_.setAcls(image->security().acls);

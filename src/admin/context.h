@@ -23,10 +23,15 @@ class Copier;
 class Sync;
 }  // namespace mq::link
 
+namespace mq::metrics {
+class Registry;
+}
+
 namespace mq::security {
 class CredentialChecker;
 class QuotaLedger;
 class TlsPorts;
+class UsageTable;
 }  // namespace mq::security
 
 namespace mq::share {
@@ -87,7 +92,7 @@ class Context {
  public:
   // `shards`: all shards of the node, by index.
   Context(Shard& shard, ContextOptions options, controller::MetadataFeed& feed, controller::ControllerClient controller,
-          std::vector<coordinator::CoordinatorShard> shards);
+          std::vector<coordinator::CoordinatorShard> shards, metrics::Registry& registry);
   ~Context() noexcept(false);
   KJ_DISALLOW_COPY(Context);
 
@@ -112,6 +117,7 @@ class Context {
   auto inspectKept(const TopicId& topic, bool spares) { return options_.inspectKept(shard_, topic, spares); }
   auto measureBrokers() { return options_.measureBrokers(shard_); }
   security::AuditTrail& audit() { return audit_; }
+  security::UsageTable& usage() { return *usage_; }
   void record(controller::Event event) {
     if (options_.record) options_.record(shard_, std::move(event));
   }
@@ -173,6 +179,7 @@ class Context {
   config::BrokerConfig config_;
   security::AuditTrail audit_;
   security::Authorizer authorizer_;
+  const std::unique_ptr<security::UsageTable> usage_;
   uint64_t nextId_ = 1;
   kj::Own<void> subscription_;
 };

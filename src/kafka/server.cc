@@ -10,6 +10,7 @@
 #include "kafka/connection.h"
 #include "kafka/plain_batches.h"
 #include "metadata/producer_ids.h"
+#include "security/usage.h"
 #include "telemetry/reports.h"
 
 namespace mq::kafka {
@@ -37,7 +38,7 @@ ServerBudgets::ServerBudgets(const config::BrokerSettings& settings, std::shared
 Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& feed,
                controller::ControllerClient controller, std::vector<coordinator::CoordinatorShard> shards,
                metrics::Registry& metrics)
-    : Context(shard, options, feed, controller, std::move(shards)),
+    : Context(shard, options, feed, controller, std::move(shards), metrics),
       options_(std::move(options)),
       budgets_(options_.budgets ? options_.budgets : std::make_shared<ServerBudgets>(settings())),
       clientMetrics_(std::make_unique<telemetry::ShardState>(budgets_->clientMetrics)),
@@ -78,7 +79,8 @@ std::optional<std::string> Server::nameOfTopic(const TopicId& id) const {
   return std::nullopt;
 }
 
-void Server::countFetched(const TopicIdPartition& id, uint64_t bytes) {
+void Server::countFetched(const security::Principal& principal, const TopicIdPartition& id, uint64_t bytes) {
+  usage().countOut(principal, id.topic, bytes);
   auto found = fetched_.find(id);
   if (found == fetched_.end()) {
     metadata::TopicRef topic = image().topic(id.topic);

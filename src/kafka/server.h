@@ -109,7 +109,7 @@ class Server : public admin::Context {
   metrics::ApiMetrics& metrics(const Api& api) { return apiMetrics_[indexOf(api)]; }
   metrics::WaitMetrics& metrics(Wait reason) { return waitMetrics_[std::to_underlying(reason)]; }
   telemetry::ShardState& clientMetrics() { return *clientMetrics_; }
-  void countFetched(const TopicIdPartition& id, uint64_t bytes);
+  void countFetched(const security::Principal& principal, const TopicIdPartition& id, uint64_t bytes);
   auto& loggedMissingTopics() { return loggedMissingTopics_; }  // with the time of the line
   // Work that outlives the connection that asked for it.
   Tasks& tasks() { return tasks_; }

@@ -224,6 +224,7 @@ std::string openMetricsText(const Snapshot& snapshot, const TextOptions& options
   printer.print(std::get<Values<WaitMetrics>>(snapshot.values));
   printer.print(std::get<Values<LinkMetrics>>(snapshot.values));
   printer.print(snapshot.groups);
+  printer.print(std::get<Values<PrincipalMetrics>>(snapshot.values));
   printer.print(snapshot.clients, snapshot.omittedClientSeries);
   return printer.finish();
 }

@@ -74,6 +74,7 @@ Snapshot Registry::snapshot(Detail detail, Cursor& cursor, size_t partitionsMax)
     collect<PluginMetrics>(part);
     collect<ListenerMetrics>(part);
     collect<ShareMetrics>(part);
+    collect<PrincipalMetrics>(part);
     collect<TlsMetrics>(part);
     collect<ProcessMetrics>(part);
     if (measureLinks) measureLinks(detail, std::get<Values<LinkMetrics>>(part.values));

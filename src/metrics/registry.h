@@ -44,7 +44,7 @@ using Values = std::map<Labels, Set>;
 struct Snapshot {
   std::tuple<Values<ShardMetrics>, Values<ApiMetrics>, Values<PartitionMetrics>, Values<DirectoryMetrics>,
              Values<PluginMetrics>, Values<ListenerMetrics>, Values<TlsMetrics>, Values<ProcessMetrics>,
-             Values<ShareMetrics>, Values<LinkMetrics>, Values<WaitMetrics>>
+             Values<ShareMetrics>, Values<LinkMetrics>, Values<WaitMetrics>, Values<PrincipalMetrics>>
       values;
   std::vector<GroupSeries> groups;    // no registry has them, and merge() ignores them
   std::vector<ClientSeries> clients;  // likewise
@@ -139,7 +139,7 @@ class Registry {
   void retire(uint64_t key);
 
   std::tuple<Slots<ApiMetrics>, Slots<DirectoryMetrics>, Slots<PluginMetrics>, Slots<ListenerMetrics>,
-             Slots<TlsMetrics>, Slots<ProcessMetrics>, Slots<ShareMetrics>, Slots<WaitMetrics>>
+             Slots<TlsMetrics>, Slots<ProcessMetrics>, Slots<ShareMetrics>, Slots<WaitMetrics>, Slots<PrincipalMetrics>>
       slots_;
   std::map<uint64_t, PartitionSlot> partitions_;
   std::multimap<Labels, uint64_t> retired_;  // keys of partitions_

@@ -8,6 +8,7 @@
 //   GroupMetrics       one per group and topic, from a sample and not registered; label partition on demand
 //   LinkMetrics        one per copied topic and shard, measured at a scrape; label topic, and partition on demand
 //   ShareMetrics       one per share group and shard; label group
+//   PrincipalMetrics   one per principal and shard; label principal
 //   DirectoryMetrics   one per log directory and shard; label directory
 //   PluginMetrics      one per loaded plugin; label plugin
 //   ListenerMetrics    one per client listener; label listener
@@ -151,6 +152,18 @@ struct ShareMetrics {
   template <class Fn>
   static void rows(Fn&& fn) {
 #define MQ_SHARE_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &ShareMetrics::field);
+#include "metrics/catalog.def"
+  }
+};
+
+struct PrincipalMetrics {
+  static constexpr std::string_view kLabel = "principal";
+#define MQ_PRINCIPAL_METRIC(kind, field, name, unit, help) kind field;
+#include "metrics/catalog.def"
+
+  template <class Fn>
+  static void rows(Fn&& fn) {
+#define MQ_PRINCIPAL_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &PrincipalMetrics::field);
 #include "metrics/catalog.def"
   }
 };

@@ -8,8 +8,6 @@ namespace mq::security {
 
 namespace {
 
-constexpr size_t kAuditValueBytesMax = 500;
-
 // Clients choose names, and a name may have 32 KiB.
 std::string auditValue(std::string_view text) {
   if (text.size() <= kAuditValueBytesMax) return std::string(text);

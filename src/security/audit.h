@@ -17,6 +17,8 @@
 
 namespace mq::security {
 
+inline constexpr size_t kAuditValueBytesMax = 500;  // a line has so much of a name
+
 class AuditTrail {
  public:
   explicit AuditTrail(Shard& shard);

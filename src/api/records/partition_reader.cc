@@ -8,6 +8,7 @@
 #include "api/records/plugin_decoding.h"
 #include "api/service.h"
 #include "record/aborted_filter.h"
+#include "security/usage.h"
 
 namespace mq::api {
 
@@ -201,6 +202,8 @@ kj::Promise<replica::Fetched> PartitionReader::fetch(int32_t partition, Offset f
 void PartitionReader::charge(int32_t partition, uint64_t bytes) {
   bytesRead_ += bytes;
   throttle_ = chargeQuota(call_, security::QuotaKind::fetch, bytes, topic_->name);
+  // A broker's own calls have no client host.
+  if (!call_.principal.host.empty()) call_.context.usage().countOut(call_.principal, topic_->id, bytes);
   metrics::Registry& registry = *call_.service.options().registries.at(0);
   if (options_.pool == Pool::search) {
     registry.shard.searchScannedBytes.add(bytes);

@@ -17,6 +17,7 @@
 #include "formats/base64.h"
 #include "record/builder.h"
 #include "security/refusal.h"
+#include "security/usage.h"
 
 namespace mq::api {
 namespace {
@@ -82,6 +83,7 @@ Reply appendBatch(Call& call) {
   append.batch = co_await shard.run(Pool::compute, std::move(decode));
   if (const Result<void> allowed = co_await awaitProduceQuota(call, append.batch.size()); !allowed)
     co_return allowed.failure();
+  if (!append.isDryRun) call.context.usage().countIn(call.principal, append.id.topic, append.batch.size());
   append.received = shard.now();
   const uint32_t owner = call.context.shardOf(append.id);
   auto onOwner = [&partitions = call.context.partitionsOf(owner),

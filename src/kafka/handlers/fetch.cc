@@ -134,7 +134,7 @@ Response answer(Request& request, Plan& plan) {
     if (plan.version >= kEndpointsFrom)
       addEndpoint(request, response.responses.back().partitions.back().currentLeader.leaderId, response.nodeEndpoints);
     errors |= entry->found.error != Error::none;
-    if (entry->bytes() > 0) request.server.countFetched(entry->id(), entry->bytes());
+    if (entry->bytes() > 0) request.server.countFetched(request.session.principal, entry->id(), entry->bytes());
     if (entry->plain) {
       slices.push_back({.length = static_cast<uint32_t>(entry->bytes()), .plain = entry->plain});
     } else if (entry->found.length > 0) {

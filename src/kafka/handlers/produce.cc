@@ -11,6 +11,7 @@
 #include "kafka/produce_batches.h"
 #include "kafka/refusals.h"
 #include "record/batch.h"
+#include "security/usage.h"
 #include "wire/produce_request.h"
 #include "wire/produce_response.h"
 
@@ -167,6 +168,7 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
     answered.topicId = topic.topicId;
     const std::string_view named = byId ? asText(topic.topicId.bytes) : answered.name;
     answered.partitionResponses.resize(topic.partitionData.size());
+    uint64_t bytes = 0;
     for (size_t i = 0; i < topic.partitionData.size(); ++i) {
       const auto& part = topic.partitionData[i];
       auto& into = answered.partitionResponses[i];
@@ -204,7 +206,10 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
                         .startsAtSequenceZero = request.version >= kAddsToTransactionFrom,
                         .received = request.received,
                         .client = request.session.application};
+      bytes += view.size();
     }
+    // Not when they are acknowledged: the batches are appended even if the client does not wait for that.
+    if (bytes > 0) request.server.usage().countIn(request.session.principal, (*known)->id, bytes);
   }
   if (batches->each.empty()) return answer(request, asked.acks, response);
   request.server.produces().start({batches, std::move(request.frame), std::move(request.permit)});

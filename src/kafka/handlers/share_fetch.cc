@@ -372,7 +372,7 @@ Response answerShareFetch(Request& request, wire::ShareFetchResponse response, S
       data.records = wire::Blob::external(length);
       slices.push_back({std::move(delivery.file), delivery.position, length, std::move(partition.plain)});
     }
-    request.server.countFetched(id, length);
+    request.server.countFetched(request.session.principal, id, length);
     request.session.activity.addFetched(id.topic);
     bytes += length;
   }
