@@ -82,6 +82,14 @@ groups:
           summary: "{{ $value }} partitions have replicas outside the ISR."
           next: mq cluster events --kind isr
 
+      - alert: MqBalanceBlocked
+        expr: max by (job) (mq_cluster_balance_blocked) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The controller cannot repair some replicas or relieve a full broker.
+          next: mq cluster balance --status
+
       # A rolling restart shrinks the ISRs once for each broker, so this counts the minutes that have a shrink.
       - alert: MqIsrFlapping
         expr: count_over_time((max by (job) (increase(mq_cluster_isr_shrinks_total[2m])) > 0)[1h:2m]) >= 15

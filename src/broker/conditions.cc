@@ -27,6 +27,7 @@ void ShardConditions::setGauges(metrics::ShardMetrics& gauges) const {
   gauges.healthProblems.set(problems);
   gauges.healthWarnings.set(warnings);
   gauges.quorumLost.set(now.count(ConditionId::noQuorum));
+  gauges.balanceBlocked.set(now.count(ConditionId::balanceBlocked));
   gauges.settingsDisagreeing.set(now.count(ConditionId::settingsDisagree));
   gauges.coordinatorsNotLoaded.set(now.count(ConditionId::coordinatorNotLoaded));
   gauges.partitionsStalled.set(now.count(ConditionId::stalled));

@@ -24,6 +24,8 @@ tests:
       - {series: 'mq_health_problems{job="mq-well",instance="a"}', values: 0x85 1x4}
       - {series: 'mq_partitions_under_replicated{job="mq",instance="a"}', values: 3x90}
       - {series: 'mq_partitions_under_replicated{job="mq-well",instance="a"}', values: 0x85 3x4}
+      - {series: 'mq_cluster_balance_blocked{job="mq",instance="a"}', values: 0x73 1x16}
+      - {series: 'mq_cluster_balance_blocked{job="mq-well",instance="a"}', values: 0x76 1x13}
       - {series: 'mq_cluster_isr_shrinks_total{job="mq",instance="a"}', values: 0+1x90}
       - {series: 'mq_cluster_isr_shrinks_total{job="mq-well",instance="a"}', values: 0x70 500x5 1000x5 1500x7}
       - {series: 'mq_cluster_controller_elections_total{job="mq",instance="a"}', values: 0+1x90}
@@ -82,6 +84,7 @@ tests:
           - {labels: '{alertname="MqUncleanElection",job="mq"}', value: 1}
           - {labels: '{alertname="MqUnhealthy",job="mq"}', value: 1}
           - {labels: '{alertname="MqUnderReplicated",job="mq"}', value: 1}
+          - {labels: '{alertname="MqBalanceBlocked",job="mq"}', value: 1}
           - {labels: '{alertname="MqIsrFlapping",job="mq"}', value: 1}
           - {labels: '{alertname="MqControllerFlapping",job="mq"}', value: 1}
           - {labels: '{alertname="MqDiskFilling",job="mq"}', value: 1}

@@ -113,6 +113,7 @@ QUIET = {
     "mq_health_problems": "0 on a healthy node",
     "mq_health_warnings": "0 on a healthy node",
     "mq_cluster_quorum_lost": "0 on a healthy node",
+    "mq_cluster_balance_blocked": "0 on a healthy node",
     "mq_cluster_disagreeing_settings": "0 on a healthy node",
     "mq_coordinator_partitions_not_loaded": "0 on a healthy node",
     "mq_partitions_high_watermark_stalled": "0 on a healthy node",
