@@ -86,15 +86,16 @@ Co<Result<std::vector<int64_t>>> localLogSizes(NodeParts& node, std::vector<repl
 }
 
 Co<Result<controller::SpaceReport>> measureSpace(NodeParts& node) {
-  if (node.phase != Phase::serving)
-    co_return failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node.id);
+  const Failure notServing = failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node.id);
+  if (node.phase != Phase::serving) co_return notServing;
   const std::vector<storage::ReplicaOnDisk> replicas = co_await node.disks->replicas();
   std::map<DiskIndex, uint64_t> hidden;
-  for (uint32_t i = 0; i < node.partitions.size(); ++i) {
+  for (uint32_t i = 0; node.phase == Phase::serving && i < node.partitions.size(); ++i) {
     const auto part =
         co_await node.first.call(i, [partitions = node.partitions[i]] { return partitions->hiddenBytes(); });
     for (const auto& [disk, bytes] : part) hidden[disk] += bytes;
   }
+  if (node.phase != Phase::serving) co_return notServing;
   const int32_t keptUpTo =
       controller::configOf(node.id, node.options.config, *node.controller->image()).settings().restoreDiskPercent;
   controller::SpaceReport report{.broker = node.id};
