@@ -13,6 +13,7 @@
 #include "config/security_names.h"
 #include "config/text.h"
 #include "controller/planner.h"
+#include "controller/topic_limits.h"
 #include "plugin/names.h"
 #include "storage/disks.h"
 #include "telemetry/subscriptions.h"
@@ -78,6 +79,29 @@ std::vector<config::Entry> loggerEntries(Context& context) {
                         .doc = "Lowest severity that this node logs. A restart resets it to logging.level."}};
 }
 
+std::vector<config::Entry> topicEntries(const Context& context, const metadata::Topic& topic) {
+  const controller::TopicShape shape = controller::shapeOf(context.image(), topic);
+  std::vector<config::Entry> entries =
+      enforcedTopicConfigs(context, shape.configs, static_cast<size_t>(shape.replicas));
+  if (!controller::hasLimits(context.image())) return entries;
+  const controller::TopicLimits limits(context.image(), describedTopicDefaults(context));
+  for (const auto& [name, bound] : limits.storedBounds(shape)) {
+    const auto entry = std::ranges::find(entries, name, &config::Entry::name);
+    // The first synonym is the topic's own value, and the second is what remains if that is removed.
+    if (entry != entries.end() && !entry->synonyms.empty())
+      entry->synonyms.insert(entry->synonyms.begin() + 1,
+                             {controller::kLimitSynonym, bound, config::Source::dynamicBroker, ""});
+  }
+  return entries;
+}
+
+std::vector<config::Entry> limitEntries(const metadata::Configs& rules) {
+  std::vector<config::Entry> entries;
+  for (const auto& [key, rule] : rules)
+    entries.push_back({.name = key, .value = rule, .source = config::Source::dynamicDefaultBroker});
+  return entries;
+}
+
 Result<std::vector<config::Entry>> entriesOf(Context& context, const ConfigResource& resource) {
   const metadata::Image& image = context.image();
   switch (resource.type) {
@@ -86,8 +110,7 @@ Result<std::vector<config::Entry>> entriesOf(Context& context, const ConfigResou
       const metadata::TopicRef topic = image.topic(resource.name);
       if (topic == nullptr)
         return failure(Error::unknownTopicOrPartition, "topic \"{}\" does not exist", resource.name);
-      return enforcedTopicConfigs(context, *image.topicConfigs(resource.name),
-                                  topic->partitions.front()->replicationFactor());
+      return topicEntries(context, *topic);
     }
     case ConfigType::brokerLogger:
       if (auto named = checkLoggerResource(context, resource.name); !named) return named.failure();
@@ -101,6 +124,7 @@ Result<std::vector<config::Entry>> entriesOf(Context& context, const ConfigResou
     case ConfigType::group:
       if (resource.name.empty()) return failure(Error::invalidRequest, "a group resource needs a group ID as its name");
       return config::describeGroup(context.config(), *image.configs(resource));
+    case ConfigType::limit: return limitEntries(*image.configs(resource));
     default:
       return failure(Error::invalidRequest, "mq has no configuration for resources of type {}",
                      static_cast<int>(resource.type));
@@ -180,6 +204,8 @@ std::string changedNames(const controller::AlterConfigsRequest::Resource& resour
       guardOf(resource.resource).type == security::ResourceType::cluster && !resource.resource.name.empty()
           ? fmt::format("{} {}:", owner, resource.resource.name)
           : "settings:";
+  if (resource.resource.type == ConfigType::limit)
+    text = fmt::format("limit {}:", controller::limitName(resource.resource.name));
   for (const config::Alteration& change : resource.changes) text += ' ' + change.name;
   return text;
 }
@@ -188,7 +214,7 @@ std::string changedNames(const controller::AlterConfigsRequest::Resource& resour
 
 std::optional<metadata::ResourceType> configResourceType(int8_t number) {
   for (const ConfigType type : {ConfigType::topic, ConfigType::broker, ConfigType::brokerLogger,
-                                ConfigType::clientMetrics, ConfigType::group}) {
+                                ConfigType::clientMetrics, ConfigType::group, ConfigType::limit}) {
     if (static_cast<int8_t>(type) == number) return type;
   }
   return std::nullopt;
@@ -308,6 +334,7 @@ Result<std::vector<ConfigResource>> listConfigResources(Context& context, const 
         break;
       case ConfigType::clientMetrics:
       case ConfigType::group:
+      case ConfigType::limit:
         for (const auto& [resource, configs] : image.allConfigs()) {
           if (resource.type == type && resource.name.size() <= kConfigTextBytesMax) resources.push_back(resource);
         }

@@ -2,14 +2,21 @@
 #pragma once
 #include "config/broker_settings.h"
 #include "controller/requests.h"
+#include "controller/topic_limits.h"
 
 namespace mq::admin {
 
-inline void takeBrokerDefaults(const config::BrokerConfig& config, controller::NewTopic& topic) {
+inline void takeBrokerDefaults(const config::BrokerConfig& config, const metadata::Image& image,
+                               controller::NewTopic& topic) {
   if (!topic.assignments.empty()) return;
-  if (topic.partitions == -1 && config.isSet("num.partitions")) topic.partitions = config.settings().partitionsDefault;
+  // The controller would refuse a default beyond the topic's limit, because it could not tell it from a given number.
+  const controller::TopicLimits limits(image, {});
+  if (topic.partitions == -1 && config.isSet("num.partitions"))
+    topic.partitions =
+        limits.nearestCount(topic.name, controller::kLimitPartitions, config.settings().partitionsDefault);
   if (topic.replicationFactor == -1 && config.isSet("default.replication.factor"))
-    topic.replicationFactor = static_cast<int16_t>(config.settings().replicationFactorDefault);
+    topic.replicationFactor = static_cast<int16_t>(
+        limits.nearestCount(topic.name, controller::kLimitReplicas, config.settings().replicationFactorDefault));
 }
 
 }  // namespace mq::admin

@@ -82,7 +82,7 @@ Co<controller::CreateTopicsResponse> createTopics(Context& context, const Princi
   PolicyTrial trial(context);
   std::vector<controller::NewTopic> topics = std::exchange(request.topics, {});
   for (controller::NewTopic& topic : topics) {
-    takeBrokerDefaults(context.config(), topic);
+    takeBrokerDefaults(context.config(), context.image(), topic);
     Result<void> checked = checkTopicCreation(context, principal, topic, options.admit);
     if (checked && !topic.configs.empty()) checked = co_await trial.check(topic.name, topic.configs);
     if (checked) {
@@ -114,7 +114,7 @@ Co<std::map<std::string, Failure>> autoCreateTopics(Context& context, const Prin
   controller::CreateTopicsRequest request;
   for (const std::string& name : names) {
     controller::NewTopic topic{.name = name};
-    takeBrokerDefaults(context.config(), topic);
+    takeBrokerDefaults(context.config(), context.image(), topic);
     if (const Result<void> checked = checkTopicCreation(context, principal, topic, admit))
       request.topics.push_back(std::move(topic));
     else

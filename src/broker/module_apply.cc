@@ -27,6 +27,9 @@ admin::ClusterContents declaredContents(const metadata::Image& image, const admi
   for (const auto& [acl, origin] : declared.acls)
     if (image.security().acls->find(acl) != nullptr) contents.acls.insert(acl);
   for (const auto& [entity, values] : *image.security().quotas) contents.quotas[entity] = values;
+  for (const auto& [prefix, limit] : declared.limits)
+    if (const metadata::ConfigsRef rules = image.configs({metadata::ResourceType::limit, prefix}); !rules->empty())
+      contents.limits[prefix] = *rules;
   return contents;
 }
 
@@ -65,6 +68,7 @@ class ApplyModule final : public Module {
     admin::ApplyPlan plan = currentPlan();
     for (Duration pause = kPause; !plan.differences().empty(); pause = std::min<Duration>(pause * 2, 2s)) {
       Result<void> done = co_await createAccess(plan);
+      if (done) done = co_await createLimits(plan.limits);
       if (done) done = co_await createTopics(plan.newTopics);
       plan = currentPlan();
       if (plan.differences().empty()) break;
@@ -96,7 +100,8 @@ class ApplyModule final : public Module {
   // In one entry of the metadata log, so that no user exists without its Deny rules and quotas.
   Co<Result<void>> createAccess(const admin::ApplyPlan& plan) {
     std::vector<const admin::Difference*> changes = plan.differences();
-    std::erase_if(changes, [](const admin::Difference* change) { return change->kind == "topic"; });
+    std::erase_if(changes,
+                  [](const admin::Difference* change) { return change->kind == "topic" || change->kind == "limit"; });
     if (changes.empty()) co_return Result<void>();
     controller::AlterSecurityRequest request;
     for (const admin::AclDifference& change : plan.newAcls) request.createAcls.push_back(change.acl);
@@ -120,6 +125,21 @@ class ApplyModule final : public Module {
     co_return Result<void>();
   }
 
+  Co<Result<void>> createLimits(std::span<const admin::LimitDifference> limits) {
+    controller::ControllerClient controller = asNode();
+    for (const admin::LimitDifference& limit : limits) {
+      controller::AlterConfigsRequest request;
+      request.resources.push_back({.resource = {metadata::ResourceType::limit, limit.prefix}});
+      for (const auto& [key, rule] : limit.rules)
+        request.resources.back().changes.push_back({.name = key, .value = rule});
+      const auto response = co_await controller.alterConfigs(std::move(request));
+      if (const Result<void>& stored = response.resources.at(0).result; !stored)
+        co_return cannotCreate(limit, stored.failure());
+      logCreated(limit);
+    }
+    co_return Result<void>();
+  }
+
   Co<Result<void>> createTopics(std::span<const admin::TopicDifference> topics) {
     if (!topics.empty() && !std::exchange(hasAwaitedBrokers_, true)) co_await awaitBrokers();
     controller::ControllerClient controller = asNode();
@@ -131,7 +151,7 @@ class ApplyModule final : public Module {
         const admin::TopicDifference& topic = topics.front();
         byName[topic.name] = &topic;
         request.topics.push_back({topic.name, topic.partitions, topic.replicas});
-        admin::takeBrokerDefaults(node_.options.config, request.topics.back());
+        admin::takeBrokerDefaults(node_.options.config, *node_.controller->image(), request.topics.back());
         for (const auto& [key, value] : topic.settings) request.topics.back().configs.push_back({key, value});
       }
       const auto response = co_await controller.createTopics(std::move(request));

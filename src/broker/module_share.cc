@@ -39,7 +39,7 @@ class ShareModule final : public Module {
 
  private:
   kj::Promise<Result<void>> createTopic(Shard& from, controller::NewTopic topic) {
-    admin::takeBrokerDefaults(node_.options.config, topic);
+    admin::takeBrokerDefaults(node_.options.config, *node_.shards[from.index()]->feed.image(), topic);
     auto client = kj::heap<controller::ControllerClient>(from, *node_.controller);
     auto creating = client->createTopics({.topics = {std::move(topic)}});
     return creating.attach(kj::mv(client)).then([](const controller::CreateTopicsResponse& response) {

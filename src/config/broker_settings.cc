@@ -197,8 +197,9 @@ constexpr Setting kTopics[] = {
      .doc = "Whether the broker creates a topic when a client requests its metadata."},
     {.name = "apply.files",
      .field = &kField<&B::applyFiles>,
-     .doc = "Files that declare topics, users, ACLs and quotas, as mq-declarations(7) describes. At each start, the "
-            "broker creates what is missing before it reports ready. It changes nothing that exists."},
+     .doc =
+         "Files that declare topics, users, ACLs, quotas and limits, as mq-declarations(7) describes. At each start, "
+         "the broker creates what is missing before it reports ready. It changes nothing that exists."},
     {.name = "apply.topics",
      .field = &kField<&B::createTopics>,
      .doc =

@@ -435,6 +435,10 @@ class ServerProperties {
         refuse(property,
                "the file is not readable in /etc/kafka/secrets; mount it there, or replace _CREDENTIALS with _PASSWORD "
                "in the name and give the password itself");
+      } else if (key == "create.topic.policy.class.name" || key == "alter.config.policy.class.name") {
+        refuse(property, fmt::format("{} names a Java policy, which this broker cannot load; declare its rules as "
+                                     "limits and remove the setting; see: mq help teams",
+                                     key));
       } else if (asksForSecurity(key, property.value)) {
         refuse(property, fmt::format("{} is a security setting that mq does not have; correct its name, or remove it "
                                      "to run without that protection",

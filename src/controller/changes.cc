@@ -13,6 +13,7 @@
 #include "config/security_names.h"
 #include "config/topic_settings.h"
 #include "controller/shown_setting.h"
+#include "controller/topic_limits.h"
 #include "metadata/fence_acl.h"
 
 namespace mq::controller {
@@ -137,6 +138,18 @@ Change settingsBetween(const ConfigResource& resource, const metadata::Configs& 
   if (keptSince && !change.topic.empty())
     change.undo += " && " + recordsRestoreCommand(change.topic, *keptSince, " --if-deleted");
   return std::move(change);
+}
+
+Change limitBetween(const std::string& prefix, const metadata::Configs& before, const metadata::Configs& after) {
+  Change change{.subject = "limit:" + prefix,
+                .note = "To take it back, declare the former rules in a file, and apply that.",
+                .affects = {"topic:" + prefix + "*"},
+                .isSetting = true};
+  forEachDifference(before, after, [&](const std::string& key, const std::string* was, const std::string* is) {
+    change.values.push_back({key, valueText(was), valueText(is)});
+  });
+  change.summary = summaryOfValues("limit " + limitName(prefix), change.values);
+  return change;
 }
 
 // --- topics
@@ -346,7 +359,9 @@ Change changeOfErasure(const metadata::Topic& topic, bool isWholeTopic) {
 
 Changes changesOfSettings(const metadata::Image& before, const metadata::Image& after, const ConfigResource& resource,
                           std::optional<WallMs> keptSince) {
-  Change change = settingsBetween(resource, *before.configs(resource), *after.configs(resource), keptSince);
+  const metadata::ConfigsRef was = before.configs(resource), is = after.configs(resource);
+  Change change = resource.type == metadata::ResourceType::limit ? limitBetween(resource.name, *was, *is)
+                                                                 : settingsBetween(resource, *was, *is, keptSince);
   if (change.values.empty()) return {};
   return {std::move(change)};
 }

@@ -18,6 +18,7 @@
 #include "controller/quorum_recovery.h"
 #include "controller/safety_settings.h"
 #include "controller/tier_rules.h"
+#include "controller/topic_limits.h"
 #include "telemetry/subscriptions.h"
 
 namespace mq::controller {
@@ -163,6 +164,12 @@ Result<void> checkNoOwnMoves(const Image& image) {
   return {};
 }
 
+Result<void> checkNoLimits(const Image& image) {
+  if (!hasLimits(image)) return {};
+  return failure(Error::invalidUpdateVersion,
+                 "The cluster has limits on topics, which a lower level would not enforce. Delete them first.");
+}
+
 Failure nameCollision(std::string_view name, std::string_view other) {
   return failure(Error::invalidTopicException,
                  "Topic '{}' collides with existing topic: {} ('.' and '_' are one character in metric names).", name,
@@ -172,12 +179,13 @@ Failure nameCollision(std::string_view name, std::string_view other) {
 // The topics of one CreateTopics as they come to be: later ones see earlier ones.
 class TopicMaker {
  public:
-  TopicMaker(const Now& now, const config::BrokerConfig& config)
+  TopicMaker(const Now& now, const config::BrokerConfig& config, const config::BrokerConfig& started)
       : now_(now),
         config_(config),
         settings_(config.settings()),
         enforced_(enforcedTopicDefaults(settings_.topicDefaults, now.image)),
         placement_(placementAt(now, settings_.partitionsMax)),
+        limits_(limitsAt(now, started)),
         records_(now) {}
 
   Result<CreatedTopic> make(const NewTopic& topic) {
@@ -192,10 +200,13 @@ class TopicMaker {
     }
     if (auto ok = config::checkTopic(settings_.topicDefaults, created.configs); !ok) return ok.failure();
     config::canonicalize(config::topicTable(), created.configs);
+    Result<TopicShape> shape = shapeWithinLimits(topic, created.configs);
+    if (!shape) return shape.failure();
+    created.configs = shape->configs;
     if (auto ok = checkCompacted(topic.name, created.configs); !ok) return ok.failure();
     if (auto ok = checkTierSettings(now_.image, settings_, topic.name, created.configs); !ok) return ok.failure();
 
-    auto placed = place(topic, created.configs);
+    auto placed = topic.assignments.empty() ? place(*shape) : placeByHand(topic);
     if (!placed) return placed.failure();
     created.id = newId(now_.random);
     created.partitions = static_cast<int32_t>(placed->size());
@@ -208,6 +219,7 @@ class TopicMaker {
       item.push_back(configRecord({ResourceType::topic, topic.name}, name, value));
     if (auto ok = records_.add(std::move(item), true); !ok) return ok.failure();
     made_[metadata::metricName(topic.name)] = topic.name;
+    limits_.addPartitions(topic.name, created.partitions);
     return created;
   }
   std::vector<Record> take() && { return std::move(records_).take(); }
@@ -219,17 +231,38 @@ class TopicMaker {
     return made == made_.end() ? Result<void>() : nameCollision(name, made->second);
   }
 
-  Result<std::vector<std::vector<NodeId>>> place(const NewTopic& topic, const config::Overrides& configs) {
-    if (!topic.assignments.empty()) return placeByHand(topic);
+  Result<TopicShape> shapeWithinLimits(const NewTopic& topic, const config::Overrides& configs) {
+    Result<TopicShape> shape = sized(topic);
+    if (!shape) return shape;
+    shape->configs = configs;
+    limits_.storeBounds(*shape);
+    if (auto ok = limits_.check(nullptr, *shape); !ok) return ok.failure();
+    if (shape->configs.size() == configs.size()) return shape;
+    // A bound can contradict a given setting.
+    if (auto ok = config::checkTopic(settings_.topicDefaults, shape->configs); !ok) return ok.failure();
+    return shape;
+  }
+
+  Result<TopicShape> sized(const NewTopic& topic) const {
+    if (!topic.assignments.empty())
+      return TopicShape{topic.name, static_cast<int32_t>(topic.assignments.size()),
+                        static_cast<int32_t>(topic.assignments.front().replicas.size())};
     if (topic.partitions == 0 || topic.partitions < -1)
       return failure(Error::invalidPartitions, "Number of partitions was set to an invalid non-positive value.");
     if (topic.replicationFactor == 0 || topic.replicationFactor < -1)
       return failure(Error::invalidReplicationFactor,
                      "Replication factor must be larger than 0, or -1 to use the default value.");
-    const int32_t replicas = topic.replicationFactor == -1 ? defaultReplicationFactor() : topic.replicationFactor;
+    const auto orDefault = [&](int32_t given, std::string_view key, int32_t byDefault) {
+      return given != -1 ? given : limits_.nearestCount(topic.name, key, byDefault);
+    };
+    return TopicShape{topic.name, orDefault(topic.partitions, kLimitPartitions, settings_.partitionsDefault),
+                      orDefault(topic.replicationFactor, kLimitReplicas, defaultReplicationFactor())};
+  }
+
+  Result<std::vector<std::vector<NodeId>>> place(const TopicShape& topic) {
     return placement_.place(
-        topic.partitions == -1 ? settings_.partitionsDefault : topic.partitions, replicas,
-        config::inSyncNeeded(config::resolveTopic(enforced_, configs), static_cast<size_t>(replicas)));
+        topic.partitions, topic.replicas,
+        config::inSyncNeeded(config::resolveTopic(enforced_, topic.configs), static_cast<size_t>(topic.replicas)));
   }
 
   int32_t defaultReplicationFactor() const {
@@ -264,6 +297,7 @@ class TopicMaker {
   const config::BrokerSettings& settings_;
   const config::TopicSettings enforced_;
   Placement placement_;
+  TopicLimits limits_;
   Records records_;
   std::map<std::string, std::string> made_;  // by metric name
 };
@@ -321,7 +355,7 @@ config::BrokerConfig Planner::effective(const Image& image) const {
 Plan<CreateTopicsResponse> Planner::createTopics(Now now, const CreateTopicsRequest& request) const {
   Plan<CreateTopicsResponse> plan;
   const config::BrokerConfig config = effective(now.image);
-  TopicMaker maker(now, config);
+  TopicMaker maker(now, config, options_.config);
   auto counts = countOf(request.topics, [](const NewTopic& t) { return std::string_view(t.name); });
   std::set<std::string_view> answered;
   for (auto& topic : request.topics) {
@@ -338,7 +372,7 @@ Plan<CreateTopicsResponse> Planner::createTopics(Now now, const CreateTopicsRequ
 Plan<EnsureTopicsResponse> Planner::ensureTopics(Now now, const EnsureTopicsRequest& request) const {
   Plan<EnsureTopicsResponse> plan;
   const config::BrokerConfig config = effective(now.image);
-  TopicMaker maker(now, config);
+  TopicMaker maker(now, config, options_.config);
   std::set<std::string_view> answered;
   for (auto& name : request.names) {
     if (!answered.insert(name).second) continue;
@@ -413,6 +447,7 @@ Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePa
   const config::BrokerSettings settings = effective(now.image).settings();
   const Elections elections(now.image, settings);
   Placement placement = placementAt(now, settings.partitionsMax);
+  TopicLimits limits = limitsAt(now, options_.config);
   auto counts = countOf(request.topics, [](const NewPartitions& t) { return std::string_view(t.topic); });
   std::set<std::string_view> answered;
   for (auto& asked : request.topics) {
@@ -431,6 +466,8 @@ Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePa
       if (asked.count < present)
         return failure(Error::invalidPartitions, "The topic {} currently has {}; {} would not be an increase.",
                        asked.topic, counted(present, "partition"), asked.count);
+      const TopicShape before = shapeOf(now.image, *topic);
+      if (auto ok = limits.check(&before, {before.name, asked.count, before.replicas, before.configs}); !ok) return ok;
       int32_t added = asked.count - present;
       size_t replicationFactor = present > 0 ? topic->partitions.front()->replicationFactor() : 1;
       std::vector<std::vector<NodeId>> placed;
@@ -456,7 +493,9 @@ Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePa
       }
       PartitionsRecord record = partitionsRecord(now.image, topic->id, present, placed);
       for (auto& partition : record.partitions) continueAfterRecovery(partition, now.image.epoch());
-      return records.add({std::move(record)}, true);
+      if (auto ok = records.add({std::move(record)}, true); !ok) return ok;
+      limits.addPartitions(topic->name, added);
+      return {};
     }();
     plan.response.topics.push_back({asked.topic, std::move(result)});
   }
@@ -489,6 +528,11 @@ Result<void> checkResource(const Image& image, const ConfigResource& resource) {
     case ResourceType::group:
       if (!resource.name.empty()) return {};
       return failure(Error::invalidRequest, "Default group resources are not allowed.");
+    case ResourceType::limit:
+      if (image.level(metadata::kClusterVersion) >= metadata::kClusterVersionBalance)
+        return checkLimitPrefix(resource.name);
+      return failure(Error::invalidRequest, "Limits need cluster.version {}. Finalize the upgrade first.",
+                     metadata::kClusterVersionBalance);
     default: break;
   }
   return failure(Error::invalidRequest, "Configs of resource type {} cannot be altered.",
@@ -528,12 +572,21 @@ Result<void> checkConfigs(const config::BrokerConfig& broker, const ConfigResour
   }
 }
 
+// Returns the settings to store.
+Result<config::Overrides> withinLimits(TopicLimits& limits, const TopicShape& before, config::Overrides next) {
+  next.merge(limits.storedBounds(before));
+  if (auto ok = limits.check(&before, {before.name, before.partitions, before.replicas, next}); !ok)
+    return ok.failure();
+  return next;
+}
+
 }  // namespace
 
 Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequest& request) const {
   Plan<AlterConfigsResponse> plan;
   Records records(now);
   config::BrokerConfig config = effective(now.image);
+  TopicLimits limits = limitsAt(now, options_.config);
   auto counts = countOf(request.resources, [](const AlterConfigsRequest::Resource& r) { return r.resource; });
   std::set<ConfigResource> answered;
   for (auto& asked : request.resources) {
@@ -546,6 +599,8 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
       if (auto ok = checkResource(now.image, resource); !ok) return ok.failure();
       for (auto& change : asked.changes)
         if (auto ok = checkValueSize(change.name, change.value.value_or("")); !ok) return ok.failure();
+      if (resource.type == ResourceType::limit)
+        return alterLimit(request.replaceAll ? metadata::Configs() : present, asked.changes);
       const bool isTopic = resource.type == ResourceType::topic;
       if (!request.replaceAll)
         return alteredConfigs(config, resource, isTopic ? *now.image.topicConfigs(resource.name) : present,
@@ -582,6 +637,8 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
       return records.add(std::move(item), false);
     };
     auto next = alter();
+    if (next && resource.type == ResourceType::topic)
+      next = withinLimits(limits, shapeOf(now.image, *now.image.topic(resource.name)), std::move(*next));
     plan.response.resources.push_back({resource, next ? store(*next) : Result<void>(next.failure())});
   }
   if (!request.validateOnly) plan.records = withConsequences(now, std::move(records).take());
@@ -640,6 +697,7 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
       if (Result<void> empty = checkNothingKept(now.image); !empty) return {empty.failure(), {}};
       std::ranges::move(recordsForgettingHidden(now.image), std::back_inserter(plan.records));
       if (Result<void> still = checkNoOwnMoves(now.image); !still) return {still.failure(), {}};
+      if (Result<void> none = checkNoLimits(now.image); !none) return {none.failure(), {}};
       unsetLevelSixSettings(now.image, plan.records);
     }
     // Until this level, no replica has moved by itself. So an upgraded cluster only repairs, unless it is told more.

@@ -45,6 +45,7 @@ struct Now {
   const BrokerVitals* vitals = nullptr;          // likewise
   const std::set<HandOver>* prepared = nullptr;  // for checkHandOver()
   WallMs wall{0};                                // the controller's clock
+  bool isExemptFromLimits = false;               // a link or a restore keeps the topic as its source has it
 
   const Vitals* vitalsOf(NodeId broker) const {  // null: not reported
     return vitals != nullptr && vitals->contains(broker) ? &vitals->at(broker) : nullptr;

@@ -165,7 +165,9 @@ class LinkChange {
   }
 
   Now nowWith(const metadata::Image& image) const {
-    return {image, now_.random, now_.space, now_.index, now_.logs, now_.vitals};
+    Now now{image, now_.random, now_.space, now_.index, now_.logs, now_.vitals};
+    now.isExemptFromLimits = true;
+    return now;
   }
   metadata::ImageRef applied(const std::vector<metadata::Record>& records) const {
     return metadata::apply(image_, records, image_->offset(), image_->epoch()).image;

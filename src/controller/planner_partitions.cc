@@ -12,6 +12,7 @@
 #include "controller/partition_invariants.h"
 #include "controller/placement.h"
 #include "controller/planner.h"
+#include "controller/topic_limits.h"
 
 namespace mq::controller {
 
@@ -299,6 +300,7 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
   config::BrokerSettings settings = effective(now.image).settings();
   Elections elections(now.image, settings);
   Placement placement(now.image, settings.partitionsMax);
+  TopicLimits limits = limitsAt(now, options_.config);
   auto alive = [&](NodeId node) { return mayLead(now.image, node); };
   Decided decided;
 
@@ -369,6 +371,9 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
       std::pair key(topic->name, asked.partition.partition);
       if (decided.contains(key)) return failure(Error::invalidRequest, "The partition is named twice.");
       if (now.space != Space::plenty && asked.replicas) return noSpace();
+      if (asked.replicas && !asked.replicas->empty())
+        if (auto ok = limits.checkReplicas(*topic, present->replicationFactor(), asked.replicas->size()); !ok)
+          return ok;
       Partition next = *present;
       PartitionRules rules = elections.rulesOf(*topic, next.replicationFactor());
       if (auto ok = asked.replicas ? reassign(next, *asked.replicas, asked.goal, rules) : cancel(next, rules); !ok)

@@ -126,6 +126,7 @@ Plan<AlterPartitionsResponse> Planner::alterTier(Now now, const AlterTierRequest
 }
 
 Plan<CreateTopicsResponse> Planner::restoreTopic(Now now, const RestoreTopicRequest& request) const {
+  now.isExemptFromLimits = true;
   Plan<CreateTopicsResponse> plan = createTopics(now, {.topics = {request.topic}});
   Result<CreatedTopic>& created = plan.response.topics.front().result;
   if (!created) return plan;

@@ -22,6 +22,7 @@ std::string_view nameOf(ResourceType type) {
     case ResourceType::brokerLogger: return "broker-logger";
     case ResourceType::clientMetrics: return "client-metrics";
     case ResourceType::group: return "group";
+    case ResourceType::limit: return "limit";
     case ResourceType::nodeFile: return "node-file";
     case ResourceType::lostVote: return "lost-vote";
     case ResourceType::unsynced: return "unsynced";

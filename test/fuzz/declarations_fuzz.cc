@@ -20,12 +20,14 @@ admin::ClusterContents contentsAfter(const admin::ApplyPlan& plan) {
   for (const auto& change : plan.newAcls) cluster.acls.insert(change.acl);
   for (const auto& quota : plan.quotas)
     for (const auto& [key, value] : quota.values) cluster.quotas[quota.entity][key] = *value;
+  for (const auto& limit : plan.limits)
+    for (const auto& [key, rule] : limit.rules) cluster.limits[limit.prefix][key] = *rule;
   return cluster;
 }
 
 void checkNoDifference(const admin::Declarations& declared, const admin::ClusterContents& cluster,
                        const admin::NamePatterns& pruned) {
-  const admin::ApplyPlan plan = admin::planApply(declared, cluster, {{pruned, pruned, pruned, pruned, pruned}});
+  const admin::ApplyPlan plan = admin::planApply(declared, cluster, {{pruned, pruned, pruned, pruned, pruned, pruned}});
   MQ_CHECK(plan.refusals.empty(), plan.refusals.front());
   MQ_CHECK(plan.differences().empty(), plan.differences().front()->toString());
 }
@@ -60,6 +62,10 @@ std::vector<Buffer> fuzzSeeds() {
         "[[user]]\nname='u'\npassword_env='P'\nmechanisms=['scram-sha-512']\n",
         "[[acl]]\nprincipal='CN=\"é\\'\ngroup=\"g\\u0001\\n\\U0001F600\"\npermission='deny'\noperations=['read']\n",
         "[[quota]]\ndefault_user=true\nclient_id='c'\nproducer_byte_rate='1M'\nrequest_percentage=0.5\n",
+        ("[[limit]]\nprefix='a'\npartitions='1..48'\nreplicas=3\ntotal_partitions=500\n[limit.config]\n"
+         "retention.ms='1h..-1'\nretention.bytes='..1.5G'\n[[topic]]\nname='ab'\npartitions=2\n"),
+        "[[limit]]\nprefix=''\nconfig={'cleanup.policy'=['compact,delete',''],durability='..',retention.policy='a|b'}"
+        "\n",
         ("items:\n- {kind: Secret, metadata: {name: u}, data: {password: cHc=}}\n- {apiVersion: kafka.strimzi.io/v1, "
          "kind: KafkaUser, metadata: {name: u}, spec: {authentication: {type: scram-sha-512}}}"),
         "meta: &m {name: t}\nspec:\n  <<: [*m]\n  partitions: 1\n  retentionMinutes: 5\n---\n",

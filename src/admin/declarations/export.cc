@@ -5,6 +5,7 @@
 #include "admin/declarations/schemas.h"
 #include "base/escape.h"
 #include "config/topic_settings.h"
+#include "controller/topic_limits.h"
 #include "security/acl/acl_advice.h"
 #include "security/login/scram.h"
 #include "security/login/user_directory.h"
@@ -104,6 +105,23 @@ void exportQuota(Exported& out, const metadata::QuotaEntity& entity, const metad
   out.toml += limits;
 }
 
+void exportLimit(Exported& out, const std::string& prefix, const config::Overrides& rules) {
+  std::string counts, settings;
+  for (const auto& [key, text] : rules) {
+    const Result<controller::LimitRule> rule = controller::parseLimitRule(key, text);
+    if (!isExported(out, fmt::format("{} of limit {}", escapeText(key), controller::limitName(prefix)),
+                    rule ? checkWritable({text}) : Result<void>(rule.failure())))
+      continue;
+    if (rule->row == nullptr)
+      counts += fmt::format("{} = {}\n", key, text.contains('.') ? tomlString(text) : text);
+    else
+      settings += fmt::format("{} = {}\n", tomlString(key), tomlString(text));
+  }
+  if (counts.empty() && settings.empty()) return;
+  out.toml += fmt::format("\n[[limit]]\nprefix = {}\n{}", tomlString(prefix), counts);
+  if (!settings.empty()) out.toml += "[limit.config]\n" + settings;
+}
+
 }  // namespace
 
 Exported exportToml(const ClusterContents& cluster) {
@@ -112,6 +130,7 @@ Exported exportToml(const ClusterContents& cluster) {
   for (const auto& [name, user] : cluster.users) exportUser(out, name, user);
   exportAcls(out, cluster.acls);
   for (const auto& [entity, values] : cluster.quotas) exportQuota(out, entity, values);
+  for (const auto& [prefix, rules] : cluster.limits) exportLimit(out, prefix, rules);
   return out;
 }
 

@@ -101,23 +101,29 @@ void Fields::forEachTable(std::string_view key, const std::function<void(Fields)
 }
 
 void Fields::readSettings(std::string_view key, DeclaredTopic& topic) {
+  forEachSetting(key, [&](const std::string& name, const Declared<std::vector<std::string>>& given) {
+    reader_.addSetting(topic, name, {given.origin, fmt::to_string(fmt::join(given.value, ","))});
+  });
+}
+
+void Fields::forEachSetting(std::string_view key, const ReadSetting& read) {
   Fields settings = table(key);
-  settings.flattenSettings("", settings.table_, topic);
+  settings.flattenSettings("", settings.table_, read);
 }
 
 // Without quotes, TOML makes a table of "retention" in retention.ms.
-void Fields::flattenSettings(const std::string& prefix, const Tree& table, DeclaredTopic& topic) {
+void Fields::flattenSettings(const std::string& prefix, const Tree& table, const ReadSetting& read) {
   constexpr size_t kNameBytesMax = 100;
   for (const Tree& child : table.children()) {
     const std::string name = prefix + child.key;
     if (name.size() > kNameBytesMax)
       reader_.refuse(originOf(child), quoteShort(name) + " is too long for the name of a setting");
     else if (child.kind == Tree::Kind::table && !child.children().empty())
-      flattenSettings(name + ".", child, topic);
+      flattenSettings(name + ".", child, read);
     else if (child.kind == Tree::Kind::null || child.kind == Tree::Kind::table)
       reader_.refuse(originOf(child), pathOf(name) + " has no value");
     else
-      reader_.addSetting(topic, name, {originOf(child), fmt::format("{}", fmt::join(textsOf(child), ","))});
+      read(name, {originOf(child), textsOf(child)});
   }
 }
 

@@ -30,6 +30,9 @@ class Fields {
   Tree unread(std::string_view key) const { return has(key) ? *find(key) : Tree(); }  // as it is, without a check
   void forEachTable(std::string_view key, const std::function<void(Fields)>& read);
   void readSettings(std::string_view key, DeclaredTopic& topic);
+  // Calls read(name, its values) for each setting of the table.
+  using ReadSetting = std::function<void(const std::string&, const Declared<std::vector<std::string>>&)>;
+  void forEachSetting(std::string_view key, const ReadSetting& read);
   // Adds the ACL for each of the "operations", with the "host".
   void readAclOperations(metadata::Acl acl);
 
@@ -53,7 +56,7 @@ class Fields {
   std::string originOf(const Tree& tree) const;
   std::optional<std::string> textOf(std::string_view key, const Tree& tree);
   std::vector<std::string> textsOf(const Tree& tree);
-  void flattenSettings(const std::string& prefix, const Tree& table, DeclaredTopic& topic);
+  void flattenSettings(const std::string& prefix, const Tree& table, const ReadSetting& read);
 
   Reader& reader_;
   const std::string& file_;

@@ -11,6 +11,7 @@
 #include "base/wording.h"
 #include "config/topic_settings.h"
 #include "controller/planner.h"
+#include "controller/topic_limits.h"
 #include "formats/base64.h"
 #include "security/acl/acl_checks.h"
 #include "security/login/user_directory.h"
@@ -196,6 +197,23 @@ void Reader::addQuota(const metadata::QuotaEntity& entity, const Declared<std::m
     else if (accepts(quota.origin, security::checkQuota(*valid, key, *value)))
       stored->second.value[key] = *value;
   }
+}
+
+void Reader::addLimit(const std::string& prefix, Declared<config::Overrides> limit) {
+  const std::string origin = limit.origin;
+  if (!accepts(origin, controller::checkLimitPrefix(prefix))) return;
+  if (const auto [first, isNew] = declared_.limits.emplace(prefix, std::move(limit)); !isNew)
+    refuse(origin,
+           fmt::format("the limit {} is already declared at {}", controller::limitName(prefix), first->second.origin));
+}
+
+void Reader::addLimitRule(config::Overrides& rules, const std::string& key, const Declared<std::string>& rule) {
+  if (rule.value.size() > kTextBytesMax)
+    return refuse(rule.origin, fmt::format("the value is longer than {} bytes", kTextBytesMax));
+  const Result<controller::LimitRule> parsed = controller::parseLimitRule(key, rule.value);
+  if (!parsed) refuse(rule.origin, parsed.failure().message);
+  if (!rules.emplace(key, parsed ? parsed->toString() : "").second)
+    refuse(rule.origin, quoteShort(key) + " is given twice");
 }
 
 std::optional<int32_t> Reader::positiveNumber(std::string_view field, const Declared<std::string>& given,

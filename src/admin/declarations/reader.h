@@ -36,6 +36,8 @@ class Reader {
   void skipObject(const std::string& origin, const std::string& kind);
   void addAcl(const std::string& origin, const metadata::Acl& acl);
   void addQuota(const metadata::QuotaEntity& entity, const Declared<std::map<std::string, std::string>>& quota);
+  void addLimit(const std::string& prefix, Declared<config::Overrides> limit);
+  void addLimitRule(config::Overrides& rules, const std::string& key, const Declared<std::string>& rule);
   std::optional<int32_t> positiveNumber(std::string_view field, const Declared<std::string>& given, int32_t most);
   void refuse(const std::string& origin, std::string_view problem);
   void notice(const std::string& origin, const std::string& text);

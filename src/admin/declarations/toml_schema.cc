@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "admin/declarations/schemas.h"
+#include "controller/topic_limits.h"
 #include "security/acl/acl_advice.h"
 #include "security/login/scram.h"
 #include "security/principal.h"
@@ -74,6 +75,26 @@ void readQuotaTable(Fields fields) {
   fields.reader().addQuota(entity, {fields.origin(), values});
 }
 
+void readLimitTable(Fields fields) {
+  Reader& reader = fields.reader();
+  const auto prefix = fields.text("prefix");
+  if (!fields.has("prefix")) fields.refuse("prefix", "is missing; \"\" stands for all topics");
+  config::Overrides rules;
+  for (const std::string_view key : controller::kLimitCounts)
+    if (const auto rule = fields.text(key)) reader.addLimitRule(rules, std::string(key), {fields.origin(key), *rule});
+  fields.forEachSetting("config", [&](const std::string& name, const Declared<std::vector<std::string>>& given) {
+    if (std::ranges::count(controller::kLimitCounts, std::string_view(name)) > 0)
+      reader.refuse(given.origin, name + " is not a topic setting; write it beside prefix");
+    else if (given.value.empty())
+      reader.refuse(given.origin, config::quoted(name) + ": an empty list allows nothing");
+    else
+      reader.addLimitRule(rules, name, {given.origin, fmt::to_string(fmt::join(given.value, "|"))});
+  });
+  fields.refuseOthers();
+  if (rules.empty()) reader.refuse(fields.origin(), "a limit needs a rule, such as partitions = \"1..48\"");
+  if (prefix) reader.addLimit(*prefix, {fields.origin(), std::move(rules)});
+}
+
 }  // namespace
 
 void readTomlSchema(Fields file) {
@@ -81,6 +102,7 @@ void readTomlSchema(Fields file) {
   file.forEachTable("user", readUserTable);
   file.forEachTable("acl", readAclTable);
   file.forEachTable("quota", readQuotaTable);
+  file.forEachTable("limit", readLimitTable);
   file.refuseOthers();
 }
 

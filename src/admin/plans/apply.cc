@@ -5,6 +5,8 @@
 #include "base/escape.h"
 #include "base/wording.h"
 #include "config/topic_settings.h"
+#include "controller/topic_limits.h"
+#include "metadata/record.h"
 #include "security/acl/acl_advice.h"
 #include "security/login/scram.h"
 #include "security/principal.h"
@@ -44,6 +46,7 @@ class ApplyPlanner {
     for (const auto& [name, user] : declared_.users) planUser(name, user);
     for (const auto& [entity, quota] : declared_.quotas) planQuota(entity, quota);
     planAcls();
+    planLimits();
     prune();
     return std::move(plan_);
   }
@@ -108,7 +111,8 @@ class ApplyPlanner {
       if (!hasSetting(topic, key, setting.value)) change.settings[key] = canonicalSetting(key, setting.value);
     Drift drift{{Action::keep, "topic", name, wanted.origin}, "settings=" + name};
     for (const auto& [key, value] : topic.settings) {
-      if (wanted.settings.contains(key) || config::isTransient(config::topicTable(), key)) continue;
+      if (wanted.settings.contains(key) || topic.bounds.contains(key) || config::isTransient(config::topicTable(), key))
+        continue;
       if (matchesAny(options_.prune.settings, name))
         change.settings[key] = std::nullopt;
       else if (wanted.isWhole)
@@ -188,6 +192,68 @@ class ApplyPlanner {
                                                     : fmt::format("{}={}", key, after));
     }
     if (!change.values.empty()) plan_.quotas.push_back(std::move(change));
+  }
+
+  void planLimits() {
+    if (!cluster_.supportsLimits && !declared_.limits.empty()) {
+      plan_.refusals.push_back(declared_.limits.begin()->second.origin +
+                               ": this cluster has no limits, because it is Kafka or an older release; leave them out");
+      return;
+    }
+    for (const auto& [prefix, limit] : declared_.limits) planLimit(prefix, limit);
+    for (const auto& [prefix, rules] : cluster_.limits)
+      if (!declared_.limits.contains(prefix)) planLimit(prefix, {});
+    if (!plan_.limits.empty()) checkNewTopicsAgainstLimits();
+  }
+
+  void planLimit(const std::string& prefix, const Declared<config::Overrides>& wanted) {
+    const bool isNew = !cluster_.limits.contains(prefix);
+    const config::Overrides stored = isNew ? config::Overrides() : cluster_.limits.at(prefix);
+    const Action action = isNew ? Action::create : wanted.value.empty() ? Action::remove : Action::change;
+    LimitDifference change{{action, "limit", prefix.empty() ? controller::limitName(prefix) : prefix, wanted.origin},
+                           prefix};
+    for (const auto& [key, rule] : wanted.value)
+      if (!stored.contains(key) || (stored.at(key) != rule && !options_.onlyCreates)) change.rules[key] = rule;
+    for (const auto& [key, rule] : stored)
+      if (!wanted.value.contains(key) && matchesAny(options_.prune.limits, prefix)) change.rules[key] = std::nullopt;
+    for (const auto& [key, rule] : change.rules) {
+      change.deletesPart |= !rule;
+      change.details.push_back(stored.contains(key)
+                                   ? fmt::format("{}: {} -> {}", key, stored.at(key), rule.value_or("none"))
+                                   : fmt::format("{}={}", key, rule.value_or("")));
+    }
+    if (!change.rules.empty()) plan_.limits.push_back(std::move(change));
+  }
+
+  metadata::ImageRef imageOfPlannedLimits() const {
+    std::vector<metadata::Record> records;
+    const auto store = [&](const std::string& prefix, const auto& rules) {
+      for (const auto& [key, rule] : rules)
+        records.emplace_back(
+            metadata::ConfigRecord{std::to_underlying(metadata::ResourceType::limit), prefix, key, rule, {}});
+    };
+    for (const auto& [prefix, rules] : cluster_.limits) store(prefix, rules);
+    for (const LimitDifference& change : plan_.limits) store(change.prefix, change.rules);
+    return metadata::apply(std::make_shared<const metadata::Image>(), records, 1, 1).image;
+  }
+
+  // The controller can validate a topic only against the limits that it has now.
+  void checkNewTopicsAgainstLimits() {
+    const metadata::ImageRef image = imageOfPlannedLimits();
+    controller::TopicLimits limits(*image, {});
+    for (const TopicDifference& topic : plan_.newTopics) {
+      const auto orLeast = [&](int32_t given, std::string_view key) {
+        return given != -1 ? given : limits.nearestCount(topic.name, key, 1);
+      };
+      controller::TopicShape shape{topic.name, orLeast(topic.partitions, controller::kLimitPartitions),
+                                   orLeast(topic.replicas, controller::kLimitReplicas)};
+      for (const auto& [key, value] : topic.settings) shape.configs[key] = value.value_or("");
+      limits.storeBounds(shape);
+      if (const Result<void> allowed = limits.check(nullptr, shape); !allowed)
+        plan_.refusals.push_back(fmt::format("{}: topic {}: {}", topic.origin, topic.name, allowed.failure().message));
+      else
+        limits.addPartitions(topic.name, shape.partitions);
+    }
   }
 
   void planAcls() {
@@ -280,7 +346,7 @@ std::vector<const Difference*> ApplyPlan::differences() const {
   const auto append = [&](const auto&... lists) {
     (std::ranges::for_each(lists, [&](const Difference& difference) { all.push_back(&difference); }), ...);
   };
-  append(newTopics, grownTopics, alteredTopics, quotas, newAcls, users, prunedTopics, prunedAcls);
+  append(limits, newTopics, grownTopics, alteredTopics, quotas, newAcls, users, prunedTopics, prunedAcls);
   return all;
 }
 

@@ -1,4 +1,4 @@
-// Plans the changes that bring topics, their settings, users, ACLs and quotas to what is declared.
+// Plans the changes that bring topics, their settings, users, ACLs, quotas and limits to what is declared.
 #pragma once
 #include <map>
 #include <optional>
@@ -39,18 +39,20 @@ struct Declarations {
   std::map<std::string, DeclaredUser> users;
   std::map<metadata::Acl, std::string> acls;  // with their origins
   std::map<metadata::QuotaEntity, Declared<metadata::QuotaValues>> quotas;
+  std::map<std::string, Declared<config::Overrides>> limits;  // by prefix; the rules as they are stored
   // With their origins. A credential, an ACL or a quota of such a user that is not declared is drift.
   std::map<std::string, std::string> wholeUsers;
 
-  size_t size() const { return topics.size() + users.size() + acls.size() + quotas.size(); }
+  size_t size() const { return topics.size() + users.size() + acls.size() + quotas.size() + limits.size(); }
 };
 
 // It must have what exists of the declared items, and of those that may be pruned. It has no internal topics.
 struct ClusterContents {
   struct Topic {
     int32_t partitions = 0, replicas = 0;
-    config::Overrides settings = {};  // set on the topic itself
-    SettingsBefore guarded = {};      // the guardedSettings(), wherever they are set
+    config::Overrides settings = {};    // set on the topic itself
+    SettingsBefore guarded = {};        // the guardedSettings(), wherever they are set
+    std::set<std::string> bounds = {};  // the settings that a limit keeps in place of their defaults
   };
   struct User {
     std::map<int8_t, int32_t> iterations;  // by mechanism
@@ -60,7 +62,9 @@ struct ClusterContents {
   std::map<std::string, User> users;
   std::set<metadata::Acl> acls;
   std::map<metadata::QuotaEntity, metadata::QuotaValues> quotas;
+  std::map<std::string, config::Overrides> limits;
   bool hasAuthorizer = true;
+  bool supportsLimits = true;
 };
 
 bool allowsChangingAcls(const metadata::Acl& acl);
@@ -76,6 +80,7 @@ struct PruneScope {
   NamePatterns users;
   NamePatterns acls;    // by their user; "User:*" is that principal alone
   NamePatterns quotas;  // by their user, or else their client id or address; only "*" matches a default
+  NamePatterns limits;  // by their prefix
 };
 
 struct ApplyOptions {
@@ -87,12 +92,12 @@ struct ApplyOptions {
 struct Difference {
   enum class Action : uint8_t { create, change, remove, keep };
   Action action = Action::create;
-  std::string_view kind;  // "topic", "user", "acl", "quota"
+  std::string_view kind;  // "topic", "user", "acl", "quota", "limit"
   std::string name;
   std::string origin = {};  // empty for what is pruned
   std::vector<std::string> details = {};
   bool deletesRecords = false;
-  bool deletesPart = false;  // a change that prunes a credential or a limit
+  bool deletesPart = false;  // a change that prunes a credential, a quota's value or a limit's rule
   std::vector<Effect> effects = {};
 
   std::string toString() const;  // "topic orders (partitions: 3 -> 6)"
@@ -114,14 +119,20 @@ struct QuotaDifference : Difference {
   metadata::QuotaEntity entity;
   std::map<std::string, std::optional<double>> values = {};  // no value: deletes the quota
 };
+struct LimitDifference : Difference {
+  std::string prefix;
+  std::map<std::string, std::optional<std::string>> rules = {};  // no value: deletes the rule
+};
 
 // What the subject of a whole declaration has beyond it, and no scope prunes.
 struct Drift : Difference {
   std::string scope;  // the value of --prune that deletes it
 };
 
-// The lists are in the order in which to apply them: a new user meets its limits, and deletions come last.
+// The lists are in the order in which to apply them: a new topic meets its limits and a new user its quotas, and
+// other deletions come last.
 struct ApplyPlan {
+  std::vector<LimitDifference> limits;
   std::vector<TopicDifference> newTopics, grownTopics, alteredTopics;
   std::vector<QuotaDifference> quotas;
   std::vector<AclDifference> newAcls;

@@ -1,5 +1,6 @@
 #include "api/explain/sweep.h"
 
+#include "admin/enforced_configs.h"
 #include "admin/group_status.h"
 #include "api/cluster_access.h"
 #include "api/cluster_facts.h"
@@ -10,6 +11,7 @@
 #include "api/topic_lookup.h"
 #include "base/escape.h"
 #include "base/text_file.h"
+#include "controller/topic_limits.h"
 #include "monitor/groups/group_sweep.h"
 #include "monitor/history/client_history.h"
 #include "monitor/history/event_store.h"
@@ -19,6 +21,7 @@
 #include "monitor/rules/slow_produce.h"
 #include "monitor/silences.h"
 #include "plugin/names.h"
+#include "runtime/pace.h"
 
 namespace mq::api {
 
@@ -55,6 +58,23 @@ void addMissingPolicies(Call& call, const security::Principal* principal, std::v
          .next = "mq help plugin"});
 }
 
+Co<void> sweepLimits(Call& call, Explanation& into) {
+  admin::Context& context = call.context;
+  if (!controller::hasLimits(context.image())) co_return;
+  const config::TopicSettings defaults = admin::describedTopicDefaults(context);
+  if (isAllowedOnCluster(call, admin::Operation::describeConfigs))
+    into.add(monitor::explainLimits({}, controller::TopicLimits(context.image(), defaults).exceededTotals()));
+  const std::vector<metadata::TopicRef> topics = describableTopics(call);
+  Pace pace(context.shard());
+  for (const metadata::TopicRef& topic : topics) {
+    if (pace.isDue()) co_await pace.pause();
+    if (!context.allows(call.principal, security::onTopic(admin::Operation::describeConfigs, topic->name))) continue;
+    const controller::TopicLimits limits(context.image(), defaults);  // a pause may have replaced the image
+    into.add(monitor::explainLimits({monitor::Subject::Kind::topic, topic->name},
+                                    limits.violationsOf(controller::shapeOf(context.image(), *topic))));
+  }
+}
+
 // A null principal sees everything.
 Co<monitor::GroupSweep> ownConcerns(Call& call, const security::Principal* principal) {
   Service& service = call.service;
@@ -89,6 +109,7 @@ Co<void> sweepDiagnosis(Call& call, Explanation& into) {
   into.unavailableBrokers = std::move(gathered.unavailableBrokers);
   auto judge = [facts = std::move(gathered.facts)] { return monitor::diagnose(facts).findings; };
   into.add(co_await call.context.shard().run(Pool::compute, std::move(judge)));
+  co_await sweepLimits(call, into);
   if (!isAllowedOnCluster(call, admin::Operation::describe)) co_return;
   const WallMs now = call.context.shard().wallNow();
   into.add(explainElections(call.service.events().find(monitor::electionsQuery(now))));

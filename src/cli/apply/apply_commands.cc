@@ -26,18 +26,16 @@ std::string checkedPattern(const std::string& pattern) {
 
 admin::PruneScope pruneScopeOf(const Arguments& arguments) {
   admin::PruneScope scope;
-  const std::map<std::string, admin::NamePatterns*> kinds = {{"topics", &scope.topics},
-                                                             {"settings", &scope.settings},
-                                                             {"users", &scope.users},
-                                                             {"acls", &scope.acls},
-                                                             {"quotas", &scope.quotas}};
+  const std::map<std::string, admin::NamePatterns*> kinds = {{"topics", &scope.topics}, {"settings", &scope.settings},
+                                                             {"users", &scope.users},   {"acls", &scope.acls},
+                                                             {"quotas", &scope.quotas}, {"limits", &scope.limits}};
   for (const std::string& word : arguments.all("prune")) {
     const size_t equals = word.find('=');
     const auto kind = kinds.find(word.substr(0, equals));
     if (equals == std::string::npos || kind == kinds.end())
       fail(exitUsage,
-           "--prune takes a scope such as 'topics=shop.*', not {}; the kinds are topics, settings, users, acls and "
-           "quotas",
+           "--prune takes a scope such as 'topics=shop.*', not {}; the kinds are topics, settings, users, acls, "
+           "quotas and limits",
            quoteShort(word));
     const std::string pattern = word.substr(equals + 1);
     if (kind->second == &scope.acls && pattern == metadata::kEveryUser)
@@ -172,6 +170,7 @@ void refusePruningAll(const admin::Declarations& declared, const admin::PruneSco
   check("user", scope.users, !declared.users.empty());
   check("acl", scope.acls, !declared.acls.empty());
   check("quota", scope.quotas, !declared.quotas.empty());
+  check("limit", scope.limits, !declared.limits.empty());
 }
 
 // A broker learns of a change after the controller, and a second run must find nothing to do.
@@ -244,7 +243,7 @@ int runExportCluster(const Arguments& arguments) {
   std::ranges::for_each(topics, checkedPattern);
   Client client(clientOptions(arguments));
   const ContentsRead read = readContents(
-      client, {}, topics.empty() ? admin::PruneScope{all, all, all, all, all} : admin::PruneScope{topics, all});
+      client, {}, topics.empty() ? admin::PruneScope{all, all, all, all, all, all} : admin::PruneScope{topics, all});
   if (!topics.empty() && read.contents.topics.empty())
     fail(exitNothing, "no topic matches; see: {}", client.suggest("topic list"));
   auto [toml, omissions] = admin::declarations::exportToml(read.contents);
@@ -267,7 +266,7 @@ int runExportCluster(const Arguments& arguments) {
 Command applyCommand() {
   return {
       .path = "apply",
-      .summary = "Bring topics, users, ACLs and quotas to what files declare",
+      .summary = "Bring topics, users, ACLs, quotas and limits to what files declare",
       .details =
           "Reads TOML, Strimzi's KafkaTopic and KafkaUser, and topicctl's topics; 'mq help declarations' describes "
           "them. "
@@ -284,7 +283,7 @@ Command applyCommand() {
           {kDryRun,
            {.name = "prune",
             .value = "KIND=PATTERN",
-            .help = "delete undeclared topics, settings, users, acls or quotas that match a name, PREFIX* or *",
+            .help = "delete undeclared topics, settings, users, acls, quotas or limits that match a name, PREFIX* or *",
             .repeats = true},
            {.name = "max-replicas", .value = "N", .help = "lower the declared replicas to N, as for a test cluster"},
            {.name = "set-passwords", .help = "set the declared passwords without comparing them"},
@@ -299,7 +298,7 @@ Command applyCommand() {
 
 Command exportCommand() {
   return {.path = "export",
-          .summary = "Print topics, users, ACLs and quotas as a file for mq apply",
+          .summary = "Print topics, users, ACLs, quotas and limits as a file for mq apply",
           .details =
               "The file has the topics that you may describe, except internal ones, with the settings that are set on "
               "them. "

@@ -10,8 +10,12 @@
 #include "cli/client/security_admin.h"
 #include "cli/output.h"
 #include "config/topic_settings.h"
+#include "controller/topic_limits.h"
 #include "wire/describe_configs_request.h"
 #include "wire/describe_configs_response.h"
+#include "wire/explain_request.h"
+#include "wire/list_config_resources_request.h"
+#include "wire/list_config_resources_response.h"
 #include "wire/list_partition_reassignments_request.h"
 #include "wire/list_partition_reassignments_response.h"
 
@@ -84,6 +88,9 @@ void takeTopicSettings(const wire::DescribeConfigsResponse::DescribeConfigsResul
     const auto source = static_cast<config::Source>(entry.configSource);
     if (source == config::Source::dynamicTopic) {
       topic.settings[entry.name] = *entry.value;
+      if (std::ranges::any_of(entry.synonyms,
+                              [](const auto& layer) { return layer.name == controller::kLimitSynonym; }))
+        topic.bounds.insert(entry.name);
       continue;
     }
     if (source != config::Source::defaultValue || isSetInAnotherUnit(entry.name, *entry.value))
@@ -132,6 +139,28 @@ void readAcls(Client& client, admin::ClusterContents& contents) {
   if (acls) contents.acls.insert(acls->begin(), acls->end());
 }
 
+void readLimits(Client& client, admin::ClusterContents& contents) {
+  contents.supportsLimits = false;
+  if (!client.versions().contains(wire::ExplainRequest::kApiKey)) return;  // Kafka
+  wire::ListConfigResourcesRequest request;
+  request.resourceTypes = {kLimitResource};
+  const auto listed = client.call(request);
+  if (listed.errorCode == Error::unsupportedVersion) return;  // an older release
+  failOnError("cannot list the limits", listed.errorCode, std::nullopt);
+  contents.supportsLimits = true;
+  for (const auto batch : batchesOf(listed.configResources)) {
+    wire::DescribeConfigsRequest described;
+    for (const auto& limit : batch)
+      described.resources.push_back(
+          {.resourceType = kLimitResource, .resourceName = limit.resourceName, .configurationKeys = std::nullopt});
+    for (const auto response = client.call(described); const auto& result : response.results) {
+      failOnError("cannot read the limit " + controller::limitName(result.resourceName), result.errorCode,
+                  result.errorMessage);
+      for (const auto& rule : result.configs) contents.limits[result.resourceName][rule.name] = rule.value.value_or("");
+    }
+  }
+}
+
 void readWholeTopics(Client& client, const admin::Declarations& declared, ContentsRead& read) {
   TopicResources resources;
   for (const auto& [name, topic] : declared.topics)
@@ -164,6 +193,7 @@ ContentsRead readContents(Client& client, const admin::Declarations& declared, c
              [&] { readQuotas(client, read.contents); });
     readPart("ACLs", !declared.acls.empty() || !scope.acls.empty(), hasWholeUsers, read,
              [&] { readAcls(client, read.contents); });
+    if (!declared.limits.empty() || !scope.limits.empty()) readLimits(client, read.contents);
     return read;
   });
 }

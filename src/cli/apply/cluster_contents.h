@@ -1,10 +1,13 @@
-// Reads topics, users, ACLs and quotas with Kafka requests. What cannot be read ends the command.
+// Reads topics, users, ACLs, quotas and limits with Kafka requests. What cannot be read ends the command.
 #pragma once
 #include "admin/plans/apply.h"
 #include "base/types.h"
 #include "cli/client/client.h"
+#include "metadata/image.h"
 
 namespace mq::cli {
+
+inline constexpr int8_t kLimitResource = std::to_underlying(metadata::ResourceType::limit);
 
 struct ContentsRead {
   admin::ClusterContents contents;

@@ -11,6 +11,7 @@
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
 #include "config/text.h"
+#include "controller/topic_limits.h"
 
 namespace mq::cli {
 namespace {
@@ -91,6 +92,15 @@ LoadedDeclarations loadDeclarations(const std::vector<std::string>& paths, int32
     if (topic.replicas.value_or(1) <= replicasMax) continue;
     topic.replicas = replicasMax;
     reader.notice(topic.origin, fmt::format("the number of replicas is lowered to {}", replicasMax));
+  }
+  for (auto& [prefix, limit] : reader.declared().limits) {
+    const auto replicas = limit.value.find(controller::kLimitReplicas);
+    if (replicas == limit.value.end()) continue;
+    if (const auto rule = controller::parseLimitRule(replicas->first, replicas->second);
+        !rule || rule->low <= replicasMax)
+      continue;
+    replicas->second = std::to_string(replicasMax);
+    reader.notice(limit.origin, fmt::format("the number of replicas is lowered to {}", replicasMax));
   }
   for (auto& [name, user] : reader.declared().users) {
     if (user.password.empty() && user.passwordFile.empty() && user.passwordVariable.empty()) continue;

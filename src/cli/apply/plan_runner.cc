@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cli/apply/batches.h"
+#include "cli/apply/cluster_contents.h"
 #include "cli/client/acl_admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
@@ -41,6 +42,15 @@ bool isAuthorized(int32_t operations, security::Operation operation) {
   return operations == INT32_MIN || (operations & security::bitOf(operation)) != 0;  // INT32_MIN: not reported
 }
 
+void addAlterations(wire::IncrementalAlterConfigsRequest& request, int8_t type, const std::string& name,
+                    const std::map<std::string, std::optional<std::string>>& values) {
+  request.resources.push_back({.resourceType = type, .resourceName = name});
+  for (const auto& [key, value] : values) {
+    const auto operation = static_cast<int8_t>(value ? config::AlterOp::set : config::AlterOp::remove);
+    request.resources.back().configs.push_back({.name = key, .configOperation = operation, .value = value});
+  }
+}
+
 class PlanRunner {
  public:
   enum class Mode : uint8_t { dryRun, check, apply };
@@ -54,6 +64,9 @@ class PlanRunner {
     if (unchecked_ > 0)
       printNote("{} not checked, because you lack the right to make such a change",
                 counted(unchecked_, "difference was", "differences were"));
+    if (awaitingLimits_ > 0)
+      printNote("{} refused by the present limits, and can be checked only after their change",
+                counted(awaitingLimits_, "difference is", "differences are"));
     if (exitCode_ != exitDone)
       fail(exitCode_, "nothing was changed{}", hasTooFewBrokers_ ? "; for a test cluster, add --max-replicas 1" : "");
   }
@@ -79,6 +92,7 @@ class PlanRunner {
   void sendTopicsAndQuotas() {
     const bool isTrialOfMq = validatesOnly() && client_.versions().contains(wire::ExplainRequest::kApiKey);
     const size_t records = isTrialOfMq ? kRecordsPerTrialOfMq : kRecordsPerRequest;
+    for (const auto batch : batchesOf(plan_.limits)) sendLimits(batch);
     for (const auto batch : batchesOf(plan_.newTopics, records, metadataRecordsOf)) sendNewTopics(batch);
     for (const auto batch : batchesOf(plan_.grownTopics, records, metadataRecordsOf)) sendPartitions(batch);
     for (const auto batch : batchesOf(plan_.alteredTopics)) sendSettings(batch);
@@ -112,17 +126,24 @@ class PlanRunner {
 
   void sendSettings(Topics topics) {
     wire::IncrementalAlterConfigsRequest request{.validateOnly = validatesOnly()};
-    for (const admin::TopicDifference& topic : topics) {
-      request.resources.push_back({.resourceType = kTopicResource, .resourceName = topic.name});
-      for (const auto& [key, value] : topic.settings) {
-        const auto operation = static_cast<int8_t>(value ? config::AlterOp::set : config::AlterOp::remove);
-        request.resources.back().configs.push_back({.name = key, .configOperation = operation, .value = value});
-      }
-    }
+    for (const admin::TopicDifference& topic : topics)
+      addAlterations(request, kTopicResource, topic.name, topic.settings);
     Replies replies;
     for (const auto response = callDuringFailover(client_, request); const auto& result : response.responses)
       replies[result.resourceName] = {result.errorCode, result.errorMessage};
     recordAll(topics, replies);
+  }
+
+  void sendLimits(std::span<const admin::LimitDifference> limits) {
+    wire::IncrementalAlterConfigsRequest request{.validateOnly = validatesOnly()};
+    for (const admin::LimitDifference& limit : limits)
+      addAlterations(request, kLimitResource, limit.prefix, limit.rules);
+    Replies replies;
+    for (const auto response = callDuringFailover(client_, request); const auto& result : response.responses)
+      if (const auto limit = std::ranges::find(limits, result.resourceName, &admin::LimitDifference::prefix);
+          limit != limits.end())
+        replies[limit->name] = {result.errorCode, result.errorMessage};
+    recordAll(limits, replies);
   }
 
   void sendQuotas(std::span<const admin::QuotaDifference> quotas) {
@@ -213,12 +234,20 @@ class PlanRunner {
       if (mode_ == Mode::apply) onApplied_(change);
     } else if (isDenied && mode_ == Mode::dryRun) {
       ++unchecked_;
+    } else if (reply.error == Error::policyViolation && validatesOnly() && getsOtherLimit(change)) {
+      ++awaitingLimits_;
     } else {
       printNote("{}: {} {}: {}", originOf(change, reply.error), change.kind, change.name,
                 describeError(reply.error, reply.message));
       hasTooFewBrokers_ |= reply.error == Error::invalidReplicationFactor;
       exitCode_ = isDenied ? exitDenied : exitFailed;
     }
+  }
+
+  bool getsOtherLimit(const admin::Difference& change) const {
+    return change.kind == "topic" && std::ranges::any_of(plan_.limits, [&](const admin::LimitDifference& limit) {
+             return change.name.starts_with(limit.prefix);
+           });
   }
 
   std::string originOf(const admin::Difference& change, Error error) const {
@@ -234,7 +263,7 @@ class PlanRunner {
   const Mode mode_;
   const OnApplied onApplied_;
   int exitCode_ = exitDone;
-  size_t unchecked_ = 0;
+  size_t unchecked_ = 0, awaitingLimits_ = 0;
   bool hasTooFewBrokers_ = false;
 };
 

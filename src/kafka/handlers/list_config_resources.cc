@@ -23,7 +23,7 @@ wire::ListConfigResourcesResponse listConfigResources(Request& request, wire::Li
     types.insert(*type);
   }
   if (request.version == 0) types = {ResourceType::clientMetrics};
-  if (types.empty()) {
+  if (types.empty()) {  // without limits, whose type Kafka's clients do not know
     types = {ResourceType::topic, ResourceType::broker, ResourceType::brokerLogger, ResourceType::clientMetrics,
              ResourceType::group};
   }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/ranges.h>
+
 #include "base/wording.h"
 #include "monitor/history/reasons.h"
 
@@ -15,7 +17,7 @@ constexpr size_t kCrashesForLoop = 3;
 
 bool isNewToDoctor(const Finding& finding) {
   if (finding.cause == "controller-unstable" || finding.cause == "reassignment-slow") return true;
-  if (finding.cause == "broker-crash-loop") return true;
+  if (finding.cause == "broker-crash-loop" || finding.cause == "limit-exceeded") return true;
   if (finding.cause == "transaction-open") return true;  // the sweep lists it in place of the groups that it blocks
   return finding.severity == Severity::problem && finding.subject && finding.subject->kind >= Subject::Kind::topic;
 }
@@ -80,6 +82,17 @@ std::vector<Finding> explainCrashes(const std::vector<Event>& starts, WallMs now
          .subject = Subject::broker(broker)});
   }
   return findings;
+}
+
+std::vector<Finding> explainLimits(const Subject& subject, const std::vector<std::string>& violations) {
+  if (violations.empty()) return {};
+  std::string summary = fmt::format("{}.", fmt::join(violations, "; "));
+  summary.front() = 'T';
+  return {{.cause = "limit-exceeded",
+           .summary = std::move(summary),
+           .evidence = {"Limits refuse only changes that go further. Change the topics or the limit."},
+           .next = "mq help teams",
+           .subject = subject}};
 }
 
 }  // namespace mq::monitor

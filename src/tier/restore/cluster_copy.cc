@@ -29,6 +29,7 @@ void copySecurity(const config::BrokerSettings& settings, MetadataCopy& copy) {
 
 // A setting that this build does not know counts as secret.
 bool mayCopySetting(metadata::ResourceType type, std::string_view name) {
+  if (type == metadata::ResourceType::limit) return true;
   const config::Setting* row = nullptr;
   if (type == metadata::ResourceType::topic) row = config::find(config::topicTable(), name);
   if (type == metadata::ResourceType::group) row = config::find(config::groupTable(), name);
@@ -138,7 +139,7 @@ MetadataCopy copyOfMetadata(const metadata::Image& image, const config::BrokerSe
   for (const auto& [name, value] : topicDefaultsOf(image, settings)) copy.topicDefaults.push_back({name, value});
   for (const auto& [resource, configs] : image.allConfigs()) {
     if (resource.type != metadata::ResourceType::broker && resource.type != metadata::ResourceType::group &&
-        resource.type != metadata::ResourceType::clientMetrics)
+        resource.type != metadata::ResourceType::clientMetrics && resource.type != metadata::ResourceType::limit)
       continue;
     copy.resources.push_back({.resourceType = std::to_underlying(resource.type),
                               .name = resource.name,

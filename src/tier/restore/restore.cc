@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "base/wording.h"
+#include "controller/topic_limits.h"
 #include "tier/in_parallel.h"
 #include "tier/restore/restored_topics.h"
 #include "tier/restore/settings.h"
@@ -411,7 +412,11 @@ class TopicRestore {
     describePlans(settings);
     controller::CreateTopicsRequest trial{.topics = {topic_}, .validateOnly = true};
     const controller::CreateTopicsResponse tried = co_await context_.controller.createTopics(std::move(trial));
-    if (!tried.topics.at(0).result) co_return tried.topics[0].result.failure();
+    const Result<controller::CreatedTopic>& result = tried.topics.at(0).result;
+    // Limits apply to the trial, but not to the restore, which also finds any other violation of a policy.
+    const bool mayBeLimit =
+        result.errorCode() == Error::policyViolation && controller::hasLimits(*context_.feed.image());
+    if (!result && !mayBeLimit) co_return result.failure();
     co_return Result<void>();
   }
 

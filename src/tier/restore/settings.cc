@@ -180,6 +180,7 @@ Offset retainedStart(const PartitionPlan& plan, const config::TopicSettings& set
 std::string ownerName(const metadata::ConfigResource& resource) {
   if (resource.type == metadata::ResourceType::group) return "group " + resource.name;
   if (resource.type == metadata::ResourceType::clientMetrics) return "subscription " + resource.name;
+  if (resource.type == metadata::ResourceType::limit) return "limit " + resource.name;
   return resource.name.empty() ? "all brokers" : "broker " + resource.name;
 }
 
@@ -196,7 +197,8 @@ std::vector<config::Alteration> restoredDynamicSettings(const MetadataCopy::Copi
     if (config::isTransient(config::brokerTable(), setting.name)) continue;
     if (const auto set = present->find(setting.name); set != present->end()) {
       if (set->second != setting.value) leaveOut("this cluster has set its own value");
-    } else if (const std::string topic = topicExposedTo(setting, image); !topic.empty()) {
+    } else if (const std::string topic = topicExposedTo(setting, image);
+               !topic.empty() && owner.type != metadata::ResourceType::limit) {
       leaveOut("it could delete records of the existing topic " + topic);
     } else {
       changes.push_back({.name = setting.name, .value = setting.value});
