@@ -5,5 +5,6 @@ test('unit security', executable('security_test',
     'quota_test.cc',
     'scram_test.cc',
     'principal_rules_test.cc',
+    'usage_test.cc',
   )),
-  dependencies: [unit_dep, security_dep]), suite: 'unit')
+  dependencies: [unit_dep, security_dep, sim_world_dep]), suite: 'unit')
