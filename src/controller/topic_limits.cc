@@ -170,10 +170,11 @@ std::vector<AppliedRule> rulesOfTopic(const metadata::Image* image, std::string_
   return ordered;
 }
 
-// Kafka Streams chooses the retention of these topics, and loses state with a shorter one.
+// Kafka Streams chooses the retention of these topics, and loses state with a shorter one. The topics of a foreign-key
+// join are in upper case unless the application names it.
 bool isOfStreams(std::string_view topic) {
   return topic.ends_with("-repartition") || topic.ends_with("-changelog") ||
-         (topic.contains("-subscription-") && topic.ends_with("-topic"));
+         ((topic.contains("-subscription-") || topic.contains("-SUBSCRIPTION-")) && topic.ends_with("-topic"));
 }
 
 // What a rule judges. `number` is set if it takes a range.
@@ -268,7 +269,7 @@ Result<void> checkLimitPrefix(std::string_view prefix) {
                  prefix.contains('*') ? "; write it without *" : "");
 }
 
-std::string limitName(std::string_view prefix) { return fmt::format("\"{}\"", escapeText(prefix)); }
+std::string limitName(std::string_view prefix) { return fmt::format("\"{}\"", escapeText(writtenPrefix(prefix))); }
 
 Result<metadata::Configs> alterLimit(metadata::Configs rules, std::span<const config::Alteration> changes) {
   std::set<std::string_view> seen;

@@ -38,7 +38,9 @@ struct LimitRule {
 };
 Result<LimitRule> parseLimitRule(const std::string& key, std::string_view text);
 Result<void> checkLimitPrefix(std::string_view prefix);  // the empty one matches every topic
-std::string limitName(std::string_view prefix);          // for messages: in double quotes
+// Files and messages write the empty prefix as *, so that a forgotten value does not limit every topic.
+inline std::string_view writtenPrefix(std::string_view prefix) { return prefix.empty() ? "*" : prefix; }
+std::string limitName(std::string_view prefix);  // for messages: in double quotes
 
 // The rules after the changes of an AlterConfigs or IncrementalAlterConfigs request.
 Result<metadata::Configs> alterLimit(metadata::Configs rules, std::span<const config::Alteration> changes);

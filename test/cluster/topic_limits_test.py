@@ -10,6 +10,8 @@ from support.proxy import Proxy, Session, patched
 from support.records import Client
 from support.session import Cue, page_steps, run_session, steps_in
 from support.shell import Shell
+from support.tier_restores import lost_cluster, restore
+from support.tiered import DirectoryStore
 from support.wire import eventually
 
 UNSUPPORTED_VERSION, POLICY_VIOLATION = 35, 44
@@ -33,7 +35,7 @@ def test_the_manual():
 def test_apply_export_and_prune():
     with Node() as node:
         assert apply(node, SHOP, "--dry-run", DRIFT).stdout.startswith("would create limit shop. (partitions=1..4, retention.bytes=..50GiB")
-        apply(node, SHOP + limit("", "config = { compression.type = ['auto', 'zstd'] }"))
+        apply(node, SHOP + limit("*", "config = { compression.type = ['auto', 'zstd'] }"))
         assert apply(node, SHOP.replace("1h..", "3600000 .. "), "--dry-run").stdout == ""
         exported = node.mq("export").stdout
         assert '[[limit]]\nprefix = "shop."\npartitions = "1..4"\ntotal_partitions = 10\n' in exported and '"auto|zstd"' in exported
@@ -44,7 +46,7 @@ def test_apply_export_and_prune():
         assert "--yes" in apply(node, smaller, "--prune limits=*", 2).stderr
         assert apply(node, smaller, "--prune limits=* --yes").stdout.splitlines() == [
             "changed limit shop. (retention.bytes: ..50GiB -> none, retention.ms: 1h..30d -> none, total_partitions: 10 -> none)",
-            'deleted limit "" (compression.type: auto|zstd -> none)']
+            "deleted limit * (compression.type: auto|zstd -> none)"]
         assert "no limit is declared" in apply(node, topic("t"), "--prune limits=* --yes", 2).stderr
         assert "cluster has limits" in node.mq("cluster", "finalize", "cluster.version=5", "--downgrade", check=False).stderr
         apply(node, topic("t"), "--prune limits=shop. --yes")
@@ -61,7 +63,7 @@ def test_a_malformed_limit_is_refused_with_its_line():
                              (limit("a", "max_partitions = 3"), "stdin:3: limit.max_partitions is unknown"),
                              (limit("a.*", "replicas = 3"), "stdin:1: no topic name begins with the prefix 'a.*'"),
                              (limit("a"), "stdin:1: a limit needs a rule"),
-                             ("[[limit]]\nreplicas = 3", "stdin:1: limit.prefix is missing"),
+                             (limit("", "replicas = 3"), "stdin:2: limit.prefix is empty"),
                              (2 * limit("a", "replicas = 3"), 'stdin:4: the limit "a" is already declared at stdin:1')]:
             assert saying in apply(node, text, code=2).stderr
 
@@ -140,6 +142,16 @@ def test_rights_records_and_the_doctor():
             'cluster: The limit "shop." allows a total of 10 partitions, not 11.',
             'topic shop.old: The limit "shop." allows 1..4 partitions, not 11; the limit "shop." allows retention.bytes=..50GiB, not -1, '
             'which is the default.']
+
+
+def test_a_restored_cluster_has_its_limits_and_the_topics_beyond_them():
+    with DirectoryStore() as store:
+        with lost_cluster(store) as old:
+            apply(old, limit("t", "partitions = '7..'", "config = { retention.bytes = '..1G' }"))
+        with Node(*store.arguments) as node:
+            restore(node, "--cluster", "--adopt")
+            exported = node.mq("export").stdout
+            assert 'name = "t"\npartitions = 1\n' in exported and 'partitions = "7.."' in exported and "1073741824" not in exported
 
 
 def test_a_java_policy_points_to_limits():

@@ -118,7 +118,7 @@ void exportLimit(Exported& out, const std::string& prefix, const config::Overrid
       settings += fmt::format("{} = {}\n", tomlString(key), tomlString(text));
   }
   if (counts.empty() && settings.empty()) return;
-  out.toml += fmt::format("\n[[limit]]\nprefix = {}\n{}", tomlString(prefix), counts);
+  out.toml += fmt::format("\n[[limit]]\nprefix = {}\n{}", tomlString(controller::writtenPrefix(prefix)), counts);
   if (!settings.empty()) out.toml += "[limit.config]\n" + settings;
 }
 

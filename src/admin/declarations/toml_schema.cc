@@ -77,8 +77,7 @@ void readQuotaTable(Fields fields) {
 
 void readLimitTable(Fields fields) {
   Reader& reader = fields.reader();
-  const auto prefix = fields.text("prefix");
-  if (!fields.has("prefix")) fields.refuse("prefix", "is missing; \"\" stands for all topics");
+  const auto prefix = fields.requiredText("prefix");
   config::Overrides rules;
   for (const std::string_view key : controller::kLimitCounts)
     if (const auto rule = fields.text(key)) reader.addLimitRule(rules, std::string(key), {fields.origin(key), *rule});
@@ -92,7 +91,8 @@ void readLimitTable(Fields fields) {
   });
   fields.refuseOthers();
   if (rules.empty()) reader.refuse(fields.origin(), "a limit needs a rule, such as partitions = \"1..48\"");
-  if (prefix) reader.addLimit(*prefix, {fields.origin(), std::move(rules)});
+  if (prefix)
+    reader.addLimit(*prefix == controller::writtenPrefix("") ? "" : *prefix, {fields.origin(), std::move(rules)});
 }
 
 }  // namespace

@@ -210,8 +210,7 @@ class ApplyPlanner {
     const bool isNew = !cluster_.limits.contains(prefix);
     const config::Overrides stored = isNew ? config::Overrides() : cluster_.limits.at(prefix);
     const Action action = isNew ? Action::create : wanted.value.empty() ? Action::remove : Action::change;
-    LimitDifference change{{action, "limit", prefix.empty() ? controller::limitName(prefix) : prefix, wanted.origin},
-                           prefix};
+    LimitDifference change{{action, "limit", std::string(controller::writtenPrefix(prefix)), wanted.origin}, prefix};
     for (const auto& [key, rule] : wanted.value)
       if (!stored.contains(key) || (stored.at(key) != rule && !options_.onlyCreates)) change.rules[key] = rule;
     for (const auto& [key, rule] : stored)

@@ -137,6 +137,7 @@ std::vector<LimitedChange> limitedChanges() {
       {createWith("shop.app-x-repartition", {endless}), "ok"},
       {createWith("shop.app-x-changelog", {endless}), "ok"},
       {createWith("shop.app-x-subscription-response-topic", {endless}), "ok"},
+      {createWith("shop.app-KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000017-topic", {endless}), "ok"},
       {create({"shop.app-x-changelog", 1, 1}), allows("3 replicas, not 1")},
 
       {grow("shop.orders", 48), "ok"},
@@ -164,7 +165,8 @@ std::vector<LimitedChange> limitedChanges() {
 TEST_CASE("limits: every way to create or alter a topic, also in a dry run") {
   for (const bool isDryRun : {false, true}) {
     for (int row = 0; const auto& [send, answer] : limitedChanges()) {
-      CAPTURE(++row);
+      ++row;
+      CAPTURE(row);
       LimitedCluster cluster;
       cluster.isDryRun = isDryRun;
       const metadata::ImageRef before = cluster.image;
@@ -232,7 +234,7 @@ TEST_CASE("limits: the longest prefix wins for each key, and every total applies
 TEST_CASE("limits: internal topics, restores and the copies of a link are exempt") {
   LimitedCluster cluster;
   REQUIRE(cluster.limit("", {{"partitions", "1"}, {"total_partitions", "0"}}) == "ok");
-  CHECK(cluster.create({"other", 2}) == "the limit \"\" allows 1 partition, not 2");
+  CHECK(cluster.create({"other", 2}) == "the limit \"*\" allows 1 partition, not 2");
   CHECK(cluster.create({"__consumer_offsets", 50}) == "ok");
 
   const RestoreTopicRequest restore{{"shop.restored", 2, 1}, {{}, {}}};
