@@ -48,7 +48,7 @@ std::string plainBound(const LimitRule& rule, int64_t number) {
 }
 
 std::string boundWithUnit(const LimitRule& rule, int64_t number) {
-  const std::string plain = plainBound(rule, number);
+  std::string plain = plainBound(rule, number);
   const std::string_view unit = config::unitOfSetting(rule.key);
   if (unit.empty() || number <= 0) return plain;
   const std::string text = unit == "bytes" ? formatByteSize(number) : formatMilliseconds(number);
