@@ -11,6 +11,7 @@
 #include "broker/options.h"
 #include "broker/registration.h"
 #include "broker/replica_logs.h"
+#include "controller/balancer.h"
 #include "controller/keeping.h"
 #include "controller/kept_topics.h"
 #include "coordinator/group_coordinator.h"
@@ -18,6 +19,7 @@
 #include "kafka/plain_batches.h"
 #include "kafka/server.h"
 #include "link/sync.h"
+#include "security/usage.h"
 
 namespace mq::broker {
 namespace {
@@ -67,6 +69,12 @@ class KafkaModule final : public Module {
       options.inspectKept = [this](Shard& from, const TopicId& topic, bool spares) {
         return from.call(0, [this, topic, spares]() -> kj::Promise<std::vector<controller::KeptReport>> {
           return inspectKeptLogs(node_, {topic, spares});
+        });
+      };
+      options.measureBrokers = [this](Shard& from) {
+        return from.call(0, [this]() -> kj::Promise<std::vector<controller::SpaceReport>> {
+          if (!node_.neighbours) return std::vector<controller::SpaceReport>();
+          return controller::measureBrokers(*node_.neighbours, node_.controller->image());
         });
       };
       options.tlsPorts = node_.tls;
@@ -153,7 +161,7 @@ class KafkaModule final : public Module {
   Co<void> close() override {
     // It counts only together with the clean-shutdown file, which the directory writes last.
     if (node_.hasServed && node_.isClustered() && !node_.disks->offlineReason()) storeIncarnation(true);
-    co_return;
+    co_await node_.onShards(node_.servers, [](kafka::Server& server) { return server.usage().flush(); });
   }
 
  private:

@@ -14,7 +14,7 @@ using metadata::MoveGoal;
 
 constexpr int64_t kIncomingWeightMax = 20 * kReplicaWeight;  // of one broker, unless that is a single move
 constexpr size_t kTargetsOfLeaderMax = 2;
-constexpr int64_t kUnevenWeight = 20 * kReplicaWeight;
+constexpr int64_t kUnevenWeight = 4 * kReplicaWeight;
 
 std::string bytesText(int64_t bytes) { return humanBytes(static_cast<uint64_t>(std::max<int64_t>(bytes, 0))); }
 std::string durationText(Duration time) { return humanDuration(static_cast<uint64_t>(time / 1ms)); }
@@ -400,8 +400,7 @@ class RoundPlanner : ReplicaLayout {
       Replicas byWeight = open_;
       std::ranges::stable_sort(byWeight, {}, weightOf);
       for (const int32_t from : byWeight | std::views::reverse) {
-        const int64_t tolerated =
-            std::max(weightOf(from) / 5, std::min(kUnevenWeight, brokers_.at(from).capacity() / 10));
+        const int64_t tolerated = std::max(weightOf(from) / 5, kUnevenWeight);
         for (const int32_t to : byWeight) {
           if (weightOf(from) - weightOf(to) <= tolerated) break;
           if (!tried.contains({from, to}) && spreadOne(from, to)) return true;

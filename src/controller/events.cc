@@ -179,6 +179,7 @@ Changes changesOfPartitions(const Event& event, const metadata::Topic& before, c
                             std::span<const int32_t> indexes) {
   if (event.kind == "partitions-added") return changesOfPartitionCount(before, after);
   if (event.kind.starts_with("reassignment-")) {
+    if (after.partition(indexes.front())->moveGoal != metadata::MoveGoal::none) return {};  // nobody has asked for it
     Changes changes = changesOfReplicas(before, after, indexes);
     for (Change& change : changes)
       if (event.reason == kCancelled)

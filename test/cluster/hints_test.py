@@ -468,6 +468,14 @@ def test_a_dead_voter_is_decommissioned():
             sh.paste(re.search(f".*{step}.*", said)[0])
 
 
+def test_a_repaired_broker_is_decommissioned():
+    with Quorum(1, *QUICK, "--set=balance.repair.after.ms=1000", brokers=2) as cluster, Reader() as sh:
+        cluster[3].kill()
+        at = f"-b {cluster[2].address}"
+        said = eventually(lambda: re.search(".*gone for good.*", sh.run(f"mq cluster balance --status {at}")[0]), 60)
+        sh.paste(f"{said[0]} {at}")
+
+
 def claim_as_health_says(node, words):
     """A dry run, so that the other side still has the condition. tier_safety_test.py follows the advice to its end."""
     wait_reported(node, words)
@@ -548,7 +556,7 @@ def test_pointers_to_the_help_in_messages_about_damaged_nodes():
              "lost_commit.cc", "store_guard.cc", "disk_admin.cc", "disks.cc",
              "group_types.cc", "concerns.cc", "plan_directories.cc", "module_apply.cc", "access_guards.cc", "kafka_security.h",
              "undo.cc", "features.cc", "classic_member.cc", "accept_loss.cc", "partitions.cc", "identity.cc",
-             "identity_file.cc", "log_directory_journal.cc"}
+             "identity_file.cc", "log_directory_journal.cc", "server_properties.cc"}
     with Reader() as sh:
         for path, source in sources().items():
             for _, text in texts(source) if path.name in files else ():

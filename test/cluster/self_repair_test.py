@@ -2,6 +2,7 @@
 import json
 import os
 
+from support import openmetrics
 from support.api import with_api
 from support.disks import disk_cluster
 from support.quorum import Quorum
@@ -9,7 +10,7 @@ from support.tiered import settings
 from support.traffic import place, send
 from support.wire import eventually
 
-WITHIN = int(os.environ.get("TW", 90))
+WITHIN = 90
 QUICK = settings(balance_repair_after_ms=3000, broker_session_timeout_ms=3000, shards=1, offsets_topic_num_partitions=1)
 SEGMENTS = dict(segment_bytes=1 << 20, compression_type="producer")
 
@@ -97,7 +98,8 @@ def test_a_new_broker_is_filled_while_health_and_scripts_go_on():
         assert eventually(lambda: cluster[2].api.get("/reassignments")["total"] > 1, WITHIN), notes(cluster)
         moving = cluster[2].api.get("/reassignments")["items"][-1]
         assert moving["goal"] == "spread" and moving["adding"] == [4]
-        cluster.mq("cluster", "health", "--wait", "20")
+        health = cluster.mq("cluster", "health", "--wait", "20", check=False)
+        assert health.returncode == 0, health.stdout
         cluster.mq("leader", "transfer", f"t:{moving['partition']}", "--to", "3")
         assert cluster.describe("t")[moving["partition"]]["leader"] == 3
 
@@ -114,6 +116,8 @@ def test_a_blocked_repair_names_its_remedy_on_every_node():
         cluster[4].kill()
         assert eventually(lambda: "no other broker can take a replica; add or resume one" in notes(cluster), WITHIN), notes(cluster)
         assert eventually(lambda: "balance-blocked" in cluster.mq("doctor", "-J", check=False).stdout, WITHIN)
+        page = openmetrics.parse(cluster[1].api.request("GET", "/metrics").body.decode())
+        assert openmetrics.total(page, "mq_cluster_balance_blocked") == 1
         cluster.add(5)
         assert eventually(lambda: holders(cluster, "t") == {2, 3, 5}, WITHIN)
         assert eventually(lambda: "balance-blocked" not in cluster.mq("doctor", "-J", check=False).stdout, WITHIN)
@@ -127,9 +131,9 @@ def test_a_full_broker_is_relieved_and_no_plan_fills_it():
         for partition in range(4):
             fill(cluster, "t", 7, partition)
         place(cluster.any(), "u", *[[3, 4]] * 12)
+        assert eventually(lambda: "no broker has room" in cluster.mq("broker", "decommission", "4", "--dry-run", check=False).stderr, WITHIN)
         plan = json.loads(cluster.mq("reassign", "plan").stdout)["partitions"]
         assert any(row["topic"] == "t" and 2 not in row["replicas"] for row in plan), plan
-        assert "no broker has room" in cluster.mq("broker", "decommission", "4", "--dry-run", check=False).stderr
         set_all(cluster, "balance.mode=on")
         assert eventually(lambda: "disk: from broker 2 to broker 4" in cluster.events("reassignment-began"), WITHIN), notes(cluster)
         assert eventually(lambda: not status(cluster)["moves"], WITHIN)

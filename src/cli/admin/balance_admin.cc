@@ -91,7 +91,12 @@ void notePreviewOfBalancing(Client& client) try {
 int printBalanceStatus(const Arguments& arguments) {
   const OutputJson status = RouteClient(arguments, "reassignments", "moves no replicas by itself")
                                 .call("balance-status", OutputJson::object());
-  if (arguments.has("json")) return printLine(jsonLine(status));
+  if (arguments.has("json")) {
+    Output out;
+    out.write(jsonLine(status));
+    out.flush();
+    return exitDone;
+  }
   printLine(fmt::format("{:<7} {}", "mode", textIn(status, "mode")));
   for (const OutputJson& note : status.at("notes"))
     printLine(fmt::format("{:<7} {}", textIn(note, "goal", ""), textIn(note, "text")));

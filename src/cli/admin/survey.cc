@@ -188,9 +188,7 @@ std::vector<TopicFacts> topicFactsOf(const wire::MetadataResponse& metadata) {
 
 void requestReassignments(const ClientOptions& options, Facts& facts) {
   Client client(withSurveyTimeout(options));
-  const Moves moves = movesUnderWay(client);
-  const auto own = moves.empty() ? std::map<TopicPartition, int32_t>() : ownMovesOf(client);
-  for (const auto& moving : moves) {
+  for (const auto& moving : movesUnderWay(client)) {
     const auto topic = std::ranges::find(facts.topics, moving.name, &TopicFacts::name);
     if (topic == facts.topics.end()) continue;
     for (const auto& move : moving.partitions) {
@@ -198,8 +196,23 @@ void requestReassignments(const ClientOptions& options, Facts& facts) {
       if (into == topic->partitions.end()) continue;
       into->adding = move.addingReplicas;
       into->removing = move.removingReplicas;
-      into->isBalancing = own.contains({moving.name, move.partitionIndex});
     }
+  }
+}
+
+void requestOwnMoves(const ClientOptions& options, Facts& facts) {
+  const auto lacksReplica = [](const PartitionFacts& one) { return one.inSync.size() < one.replicas.size(); };
+  if (std::ranges::none_of(
+          facts.topics, [&](const TopicFacts& topic) { return std::ranges::any_of(topic.partitions, lacksReplica); }))
+    return;
+  Client client(withSurveyTimeout(options));
+  for (const auto& [name, target] : ownMovesOf(client)) {
+    const auto topic = std::ranges::find(facts.topics, name.topic, &TopicFacts::name);
+    if (topic == facts.topics.end()) continue;
+    const auto into = std::ranges::find(topic->partitions, name.partition, &PartitionFacts::index);
+    if (into == topic->partitions.end() || std::ranges::count(into->replicas, target) == 0) continue;
+    into->adding = {target};
+    into->isBalancing = true;
   }
 }
 
@@ -289,6 +302,7 @@ Facts surveyCluster(Client& client, const ClientOptions& options, SurveyDepth de
   surveyQuorum(options, depth, facts);
   if (isDeep) facts.controllers = controllers.get();
   if (isDeep && !facts.noQuorum) std::ignore = errorMessageOf([&] { requestReassignments(options, facts); });
+  if (!facts.noQuorum) std::ignore = errorMessageOf([&] { requestOwnMoves(options, facts); });
   if (isDeep) surveyTopicDetails(client, facts);
   // Kafka reports no conditions, so only min.insync.replicas tells which partitions reject writes.
   const auto lacksReplica = [](const TopicFacts& topic) {

@@ -17,7 +17,7 @@ AS_ON_GITHUB = ["--out-no-smarty", "--parse-no-autolink", "--parse-no-metadata",
 TABLE_COLUMNS = 78
 # The pages of man/reference/ that `mq help` cannot print from its tables of commands and topics.
 EMBEDDED_REFERENCE = ["api-conventions", "api-routes", "authentication", "causes", "events", "failures", "image", "limits",
-                      "link-rules", "plugin-settings"]
+                      "link-rules", "plugin-settings", "balancing"]
 
 
 def convert(lowdown: str, markdown: str, *options: str) -> str:

@@ -62,7 +62,7 @@ class BalancingRun {
   Marks marks;
 
  private:
-  static constexpr uint32_t kBrokers = 6, kTopics = 9;
+  static constexpr uint32_t kBrokers = 6, kTopics = 12;
   static constexpr Duration kDelay = 9s, kSlack = 1s;
 
   struct Absence {
