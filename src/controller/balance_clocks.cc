@@ -9,15 +9,26 @@
 namespace mq::controller {
 namespace {
 
+bool holdsRepairable(const metadata::Image& image, NodeId broker) {
+  if (image.replicaCount(broker) == 0) return false;
+  for (const auto& [name, topic] : image.topics()) {
+    const metadata::ConfigsRef configs = image.topicConfigs(name);
+    if (const auto mode = configs->find("balance.mode"); mode != configs->end() && mode->second == "off") continue;
+    for (const auto& partition : topic->partitions)
+      if (partition->replicas.size() > 1 && std::ranges::count(partition->replicas, broker) > 0) return true;
+  }
+  return false;
+}
+
 // Several brokers that make up a rack or a third of all have more likely lost their power or network than their data.
-// Copying all that would fill the others. Brokers without replicas do not count.
+// Copying all that would fill the others. Brokers that leave nothing to repair do not count.
 Replicas brokersOfOutage(const metadata::Image& image) {
   Replicas down;
   std::map<std::string, std::pair<size_t, size_t>> racks;  // those that are down, and all
   size_t all = 0;
   for (const auto& [id, broker] : image.brokers()) {
     const bool isDown = !broker->mayHold();
-    if (isDown && image.replicaCount(id) == 0) continue;
+    if (isDown && !holdsRepairable(image, id)) continue;
     ++all;
     if (isDown) down.push_back(id.value());
     if (!broker->rack) continue;
@@ -43,10 +54,12 @@ void BalanceClocks::observe(const metadata::Image& image, BalanceTimes times, In
     const bool isDown = !broker->mayHold();
     Clock& clock = clocks_.try_emplace(id, Clock{isDown, now}).first->second;
     if (clock.isDown == isDown) continue;
-    if (clock.isDown)
-      clock.earlier += now - clock.since;
-    else if (now - clock.since >= times.hour())
+    // Only short, unplanned absences add up. Otherwise the first restart after maintenance would empty the broker.
+    const Duration lasted = now - clock.since;
+    if (clock.isDown ? lasted >= times.delay || isDrained(image, id) : lasted >= times.hour())
       clock.earlier = 0s;
+    else if (clock.isDown)
+      clock.earlier += lasted;
     clock.isDown = isDown;
     clock.since = now;
   }

@@ -105,6 +105,7 @@ class RoundPlanner : ReplicaLayout {
   }
   void noteRunning(const Partition& partition, MoveGoal goal, Replacement move) {
     plan_.running.push_back(moveOf(partition, goal, move));
+    leavingBytes_[move.from] += partition.bytes;
     all_.add(stateOf(partition).leader, move.to, partition.weight());
     if (goal == MoveGoal::repair) repairs_.add(stateOf(partition).leader, move.to, partition.weight());
   }
@@ -120,6 +121,8 @@ class RoundPlanner : ReplicaLayout {
   }
 
   bool mayReceive(const Partition& partition, MoveGoal goal, int32_t to) const {
+    const auto leaving = leavingBytes_.find(to);  // these take their space until their moves end
+    if (leaving != leavingBytes_.end() && isAbove(to, highMark(), leaving->second + partition.bytes)) return false;
     const Broker& broker = brokers_.at(to);
     const bool evictsKept = broker.bytes + partition.bytes - broker.space->logBytes > broker.space->spareBytes;
     return broker.holds < input_.replicasMax && !(goal >= MoveGoal::racks && evictsKept);
@@ -155,7 +158,7 @@ class RoundPlanner : ReplicaLayout {
     const bool isAllowed = allows(std::min(input_.mode, state.mode), state.goal);
     const bool counts = hasBroker(state.inSync, state.to) || hasBroker(state.eligible, state.to);
     if (state.leader >= 0 && !counts) {
-      std::string why = isAllowed && input_.outage.empty() ? whyCancelled(state) : "";
+      std::string why = isAllowed ? whyCancelled(state) : "";
       if (isAllowed && why.empty()) return noteRunning(partition, state.goal, move);
       plan_.changes.push_back({moveOf(partition, state.goal, move), {}, std::move(why)});
       return replace(partition, {state.to, state.from});
@@ -247,7 +250,11 @@ class RoundPlanner : ReplicaLayout {
     const auto possible = [&](int32_t to) { return to != from && mayReceive(partition, MoveGoal::repair, to); };
     const std::optional<int32_t> ideal = best(partition, others, highMark(), possible);
     if (!ideal) return waitForTarget(partition);
-    // A busy broker is no reason to lose a rack.
+    // A new or busy broker is no reason to lose a rack.
+    for (const int32_t node : std::views::keys(input_.brokers))
+      if (isSettling(node) && !hasBroker(partition.next, node) && state.inSync.size() >= state.minInSync &&
+          inRackOf(node, others) < inRackOf(*ideal, others))
+        return waitFor(fmt::format("broker {} has only just started", node), false);
     const std::optional<int32_t> to = freeTarget(partition, MoveGoal::repair, [&](const auto& accepts) {
       return best(partition, others, highMark(), [&](int32_t node) {
         return node != from && inRackOf(node, others) == inRackOf(*ideal, others) && accepts(node);
@@ -416,6 +423,7 @@ class RoundPlanner : ReplicaLayout {
   std::vector<const State*> states_;  // in the order of chosen_
   std::set<const Partition*> runaways_;
   Traffic all_, repairs_;
+  std::map<int32_t, int64_t> leavingBytes_;  // by broker
   std::map<std::pair<MoveGoal, std::string>, Wait> waits_;
   RoundPlan plan_;
 };

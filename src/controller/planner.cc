@@ -572,9 +572,14 @@ Result<void> checkConfigs(const config::BrokerConfig& broker, const ConfigResour
   }
 }
 
-// Returns the settings to store.
-Result<config::Overrides> withinLimits(TopicLimits& limits, const TopicShape& before, config::Overrides next) {
-  next.merge(limits.storedBounds(before));
+// Returns the settings to store. A setting whose default is not allowed stays if a replacement omits it, or if a new
+// topic would get the same value. Any other removal of it is refused.
+Result<config::Overrides> withinLimits(TopicLimits& limits, bool isReplacement, const TopicShape& before,
+                                       config::Overrides next) {
+  TopicShape anew{before.name, before.partitions, before.replicas, next};
+  limits.storeBounds(anew);
+  for (const auto& [key, value] : limits.storedBounds(before))
+    if (isReplacement || anew.configs[key] == value) next.try_emplace(key, value);
   if (auto ok = limits.check(&before, {before.name, before.partitions, before.replicas, next}); !ok)
     return ok.failure();
   return next;
@@ -638,7 +643,8 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
     };
     auto next = alter();
     if (next && resource.type == ResourceType::topic)
-      next = withinLimits(limits, shapeOf(now.image, *now.image.topic(resource.name)), std::move(*next));
+      next = withinLimits(limits, request.replaceAll, shapeOf(now.image, *now.image.topic(resource.name)),
+                          std::move(*next));
     plan.response.resources.push_back({resource, next ? store(*next) : Result<void>(next.failure())});
   }
   if (!request.validateOnly) plan.records = withConsequences(now, std::move(records).take());

@@ -188,7 +188,7 @@ int64_t retentionUnder(std::string_view key, const config::TopicSettings& settin
   const int64_t total = isTime ? settings.retentionMs : settings.retentionBytes;
   const int64_t local = isTime ? settings.localRetentionMs : settings.localRetentionBytes;
   const int64_t kept = key.starts_with("local.") && local != -2 ? local : total;
-  return kept < 0 ? kEndlessRetention : kept;
+  return kept < 0 || !settings.cleanup.deletes ? kEndlessRetention : kept;
 }
 
 // Nullopt: the rule is a total, or the topic is exempt from it.
@@ -232,9 +232,12 @@ std::string describeViolation(const AppliedRule& rule, const TopicShape& topic, 
     const std::string_view things = std::string_view(rule.key).substr(0, rule.key.size() - (rule.high == 1 ? 1 : 0));
     return fmt::format("{} {} {}, not {}", lead, rule.toString(), things, value.number);
   }
+  std::string_view origin = topic.configs.contains(rule.key) ? "" : ", which is the default";
+  if (const auto policy = topic.configs.find("cleanup.policy");
+      isRetentionKey(rule.key) && policy != topic.configs.end() && trimBlanks(policy->second).empty())
+    origin = ", which an empty cleanup.policy means";
   return fmt::format("{} {}={}, not {}{}", lead, rule.key, config::quoted(rule.toString()),
-                     takesRange(rule) ? boundWithUnit(rule, value.number) : config::quoted(value.word),
-                     topic.configs.contains(rule.key) ? "" : ", which is the default");
+                     takesRange(rule) ? boundWithUnit(rule, value.number) : config::quoted(value.word), origin);
 }
 
 std::string describeTotal(std::string_view prefix, int64_t most, int64_t total) {
@@ -348,7 +351,7 @@ config::Overrides TopicLimits::storedBounds(const TopicShape& topic) const {
   for (const AppliedRule& rule : rulesOfTopic(image_, topic.name)) {
     TopicShape without = topic;
     const auto stored = without.configs.extract(rule.key);
-    if (stored && nearestBound(rule, without, defaults_) == stored.mapped()) bounds[rule.key] = stored.mapped();
+    if (stored && nearestBound(rule, without, defaults_)) bounds[rule.key] = stored.mapped();
   }
   return bounds;
 }

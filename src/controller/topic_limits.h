@@ -74,7 +74,7 @@ class TopicLimits {
   int32_t nearestCount(std::string_view topic, std::string_view key, int32_t count) const;
   // For a new topic: stores the nearest bound of each omitted setting whose default is not allowed.
   void storeBounds(TopicShape& topic) const;
-  // The settings that have just this value. Removing one leaves it in place, because it stands for the default.
+  // The topic's settings whose default is not allowed. Removing one leaves it in place.
   config::Overrides storedBounds(const TopicShape& topic) const;
 
   // Sentences about what is outside its limit now.

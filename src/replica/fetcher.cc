@@ -129,6 +129,7 @@ void Fetcher::nameLater(const TopicIdPartition& id) {
     Line* line = lineOf(id);
     if (line == nullptr) return;
     line->isRetrying = true;
+    if (throttleOf(id) != nullptr) return nameWhenPaid(id);  // or refused records would run up a debt without end
     name(*line, id);
   }));
 }

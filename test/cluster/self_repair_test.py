@@ -110,8 +110,17 @@ def test_a_new_broker_is_filled_while_health_and_scripts_go_on():
         cluster.wait_equal("t")
 
 
+def test_a_sole_replica_on_a_dead_broker_makes_no_outage_of_the_next_death():
+    with Quorum(1, *QUICK, "--set=balance.mode=repair", brokers=5) as cluster:
+        place(cluster.any(), "sole", [6])
+        place(cluster.any(), "t", [2, 3, 4])
+        cluster[6].kill()
+        cluster[4].kill()
+        assert eventually(lambda: holders(cluster, "t") == {2, 3, 5}, WITHIN), notes(cluster)
+
+
 def test_a_blocked_repair_names_its_remedy_on_every_node():
-    with Quorum(1, *QUICK, brokers=3) as cluster:
+    with Quorum(1, *QUICK, brokers=3, prepare=with_api) as cluster:
         cluster.create("t")
         cluster[4].kill()
         assert eventually(lambda: "no other broker can take a replica; add or resume one" in notes(cluster), WITHIN), notes(cluster)

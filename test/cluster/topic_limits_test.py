@@ -92,6 +92,30 @@ def test_a_starting_node_creates_limits_first_and_its_defaults_yield():
             assert eventually(lambda: "allows a total of 10 partitions, not 12" in node.log(), 30)
 
 
+def test_a_topic_from_before_its_limit_stops_no_start_and_loses_no_records_in_a_clone():
+    with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
+        file.write(topic("shop.old", "partitions = 8") + topic("shop.small"))
+        file.flush()
+        with Node("--set", f"apply.files={file.name}") as node:
+            assert eventually(lambda: "shop.small" in node.mq("topic", "list").stdout)
+            node.stop()
+            file.write(SHOP.replace("= 10", "= 20"))
+            file.flush()
+            node.start()
+            assert eventually(lambda: "[[limit]]" in node.mq("export").stdout)
+            refused = node.mq("topic", "clone", "shop.small", "shop.copy", check=False)
+            assert "retention.bytes=53687091200 in place of -1" in refused.stderr
+            node.mq("topic", "clone", "shop.small", "shop.copy", "--no-records")
+
+
+def test_a_changed_limit_lets_settings_be_pruned_and_an_empty_policy_is_endless():
+    with Node() as node:
+        apply(node, SHOP + topic("shop.a"))
+        apply(node, SHOP.replace("50G", "100G") + topic("shop.a"), "--prune settings=shop.* --yes")
+        assert "53687091200" in node.mq("config", "list", "--topic", "shop.a", "-J").stdout
+        assert "an empty cleanup.policy" in node.mq("topic", "create", "shop.e", "-c", "cleanup.policy=", check=False).stderr
+
+
 def test_kafkas_requests():
     with Node() as node, Client(node.port) as client:
         apply(node, SHOP + topic("shop.a"))

@@ -15,7 +15,7 @@ LAYOUT = "src/controller/replica_layout.cc"
 
 FAULTS = {
     "seeds: no delay": (CLOCKS, "times.day() : times.delay", "times.day() : times.delay / 10"),
-    "seeds: flapping prevents a repair": (CLOCKS, "clock.earlier += now - clock.since;", "clock.earlier = 0s;"),
+    "seeds: flapping prevents a repair": (CLOCKS, "clock.earlier += lasted;", "clock.earlier = 0s;"),
     "seeds: an outage is repaired": (CLOCKS, "3 * down.size() >= all", "down.size() >= all"),
     "seeds: an operator's move is replaced": (ROUND, "if (state.isMoving) return waitFor(", "if (state.isStuck) return waitFor("),
     "seeds: off cancels nothing": (ROUND, "if (isAllowed && why.empty())", "if (why.empty())"),

@@ -59,7 +59,7 @@ FAULTS = {
     "a new leader tells a latest offset at once": (PARTITION, "if (highWatermark_ < asLeader_.epochStart()) return Result", "if (false) return Result"),
     "racks: a follower serves what is not committed": (FOLLOWER, "std::min(leaderHighWatermark_, log().end())", "log().end()"),
     "throttles: replicas in sync are held back": (
-        PARTITION, "  if (mayBeAwaited(replica)) return false;\n", ""),
+        PARTITION, "if (mayBeAwaited(replica) || isBalancingTo(replica))", "if (isBalancingTo(replica))"),
     "healing: damage is not mended": (HEALER, "if (!isEarly && !ailing.needsRefill", "if (false && !ailing.needsRefill"),
     "healing: a withdrawal for space allows a refill": (HEALER, "if (askedRefill[each.id] == found->second.needsRefill) ", ""),
     "reads: an unreadable list of aborted transactions is empty": (PARTITION, "if (!found) return found.failure();\n  if (found->empty()", "if (!found || found->empty()"),

@@ -203,7 +203,8 @@ class ApplyPlanner {
     for (const auto& [prefix, limit] : declared_.limits) planLimit(prefix, limit);
     for (const auto& [prefix, rules] : cluster_.limits)
       if (!declared_.limits.contains(prefix)) planLimit(prefix, {});
-    if (!plan_.limits.empty()) checkNewTopicsAgainstLimits();
+    // A starting node cannot know yet which topics are new, and must not refuse to start for an old one.
+    if (!plan_.limits.empty() && !options_.onlyCreates) checkNewTopicsAgainstLimits();
   }
 
   void planLimit(const std::string& prefix, const Declared<config::Overrides>& wanted) {

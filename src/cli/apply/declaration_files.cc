@@ -123,7 +123,8 @@ LoadedDeclarations loadStartDeclarations(const config::BrokerSettings& settings,
   if (!settings.roles.broker) return {};
   LoadedDeclarations loaded = loadDeclarations(settings.applyFiles.items, replicasMax, settings.createTopics);
   std::vector<std::string> problems =
-      admin::planApply(*loaded.declared, {.hasAuthorizer = settings.security.hasAuthorizer()}, {}).refusals;
+      admin::planApply(*loaded.declared, {.hasAuthorizer = settings.security.hasAuthorizer()}, {.onlyCreates = true})
+          .refusals;
   for (const auto& [name, topic] : loaded.declared->topics)
     for (const auto& [key, setting] : topic.settings)
       if (const auto valid = config::checkTopic({}, {{key, setting.value}}); !valid)

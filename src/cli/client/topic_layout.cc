@@ -7,6 +7,26 @@
 #include "wire/describe_configs_response.h"
 
 namespace mq::cli {
+namespace {
+
+constexpr int8_t kSetOnTopic = 1;
+
+// A limit stores its bound in place of a retention that the original inherits. The copy would then lose records.
+void refuseShorterRetention(const auto& validated, const TopicLayout& layout) {
+  if (!validated.configs) return;
+  for (const auto& config : *validated.configs) {
+    const auto original = layout.settings.find(config.name);
+    if ((config.name != "retention.ms" && config.name != "retention.bytes") || config.configSource != kSetOnTopic ||
+        original == layout.settings.end())
+      continue;
+    const auto lengthOf = [](const std::string& text) { return static_cast<uint64_t>(integerOf(text).value_or(-1)); };
+    if (lengthOf(config.value.value_or("")) < lengthOf(original->second))
+      fail(exitFailed, "a limit would give topic {} {}={} in place of {}, so it could lose records; raise the limit",
+           quoteShort(validated.name), config.name, *config.value, original->second);
+  }
+}
+
+}  // namespace
 
 size_t TopicLayout::batchBytesMax() const {
   constexpr int64_t kDefault = 1048588;
@@ -30,7 +50,6 @@ std::optional<TopicLayout> findLayout(Client& client, const std::string& topic) 
   Request request;
   request.resources.push_back(
       {.resourceType = kTopicResource, .resourceName = topic, .configurationKeys = std::nullopt});
-  constexpr int8_t kSetOnTopic = 1;
   for (auto response = client.call(request); const auto& result : response.results) {
     layout.settingsError = result.errorCode;
     for (const auto& config : result.configs) {
@@ -81,16 +100,21 @@ wire::CreateTopicsResponse createTopics(Client& client, wire::CreateTopicsReques
 }
 
 bool createTopic(Client& client, const std::string& topic, const TopicLayout& layout, bool isDryRun) {
-  wire::CreateTopicsRequest request{.validateOnly = isDryRun};
+  wire::CreateTopicsRequest request{.validateOnly = isDryRun || !layout.settings.empty()};
   request.topics.push_back({.name = topic, .numPartitions = layout.partitions, .replicationFactor = layout.replicas});
   for (const std::string& name : layout.ownSettings)
     request.topics[0].configs.push_back({.name = name, .value = layout.settings.at(name)});
-  auto answers = createTopics(client, request).topics;
-  if (answers.empty()) fail(exitFailed, "topic {}: {} returned no result", quoteShort(topic), client.where());
-  const Error error = answers[0].errorCode;
-  if (error != Error::topicAlreadyExists)
-    failOnError(fmt::format("topic {} could not be created", quoteShort(topic)), error, answers[0].errorMessage);
-  return error == Error::none;
+  const auto send = [&] {
+    auto answers = createTopics(client, request).topics;
+    if (answers.empty()) fail(exitFailed, "topic {}: {} returned no result", quoteShort(topic), client.where());
+    const Error error = answers[0].errorCode;
+    if (error != Error::topicAlreadyExists)
+      failOnError(fmt::format("topic {} could not be created", quoteShort(topic)), error, answers[0].errorMessage);
+    if (error == Error::none && request.validateOnly) refuseShorterRetention(answers[0], layout);
+    return error == Error::none;
+  };
+  if (!send()) return false;
+  return isDryRun || !std::exchange(request.validateOnly, false) || send();
 }
 
 std::string adviceOnPartition(Client& client, const std::string& name) {

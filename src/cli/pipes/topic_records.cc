@@ -114,6 +114,8 @@ int runClone(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   const Spans spans = arguments.has("no-records") ? Spans() : spansWanted(client, arguments);
   TopicLayout layout = layoutOf(client, source);
+  if (arguments.has("no-records"))  // an empty copy may take the retention of a limit
+    std::erase_if(layout.settings, [&](const auto& setting) { return !layout.ownSettings.contains(setting.first); });
   if (!createTopic(client, target, layout, arguments.has("dry-run")))
     fail(exitConflict, "topic '{}': {}; choose a new name for the clone", target,
          describeError(Error::topicAlreadyExists, std::nullopt));

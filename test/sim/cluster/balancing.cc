@@ -41,7 +41,7 @@ class BalancingRun {
                                     {"balance.bytes.per.second", "40000"},
                                     {"broker.session.timeout.ms", "2000"},
                                     {"replica.lag.time.max.ms", "3000"},
-                                    {"disk.free.min.bytes", "1000000"},
+                                    {"disk.free.min.bytes", std::to_string(kFloorBytes)},
                                     {"log.journal.bytes", "65536"},
                                     {"disk.reserve.bytes", "0"}};
       if (id > voters_) settings["listeners"] = broker.node.host() + ":9092";
@@ -63,6 +63,7 @@ class BalancingRun {
 
  private:
   static constexpr uint32_t kBrokers = 6, kTopics = 12;
+  static constexpr uint64_t kFloorBytes = 1'000'000;
   static constexpr Duration kDelay = 9s, kSlack = 1s;
 
   struct Absence {
@@ -110,6 +111,7 @@ class BalancingRun {
     const metadata::Partition &was = *before.topic(name)->partition(0), &is = *after.topic(name)->partition(0);
     const NodeId from = is.removing.front(), to = is.adding.front();
     ++marks[fmt::format("moved-for-{}", nameOf(is.moveGoal))];
+    world.tell("{} moves from node {} to node {} for {}", name, from, to, nameOf(is.moveGoal));
     const auto always = [&](const auto& holds) { return holds(before) && holds(after); };
     if (always(isOff) || (was.leader == kNoNode && is.leader == kNoNode) || always([&](const auto& at) {
           return at.broker(to) == nullptr || !at.broker(to)->mayHold() || controller::isDrained(at, to);
@@ -342,14 +344,15 @@ class BalancingRun {
     SimDisk& disk = full.node.disk();
     const uint64_t before = logBytesOf(full), capacity = before / 9 * 10;
     disk.mount(std::make_shared<bool>(false), 0)->open("/other", OpenMode::create)->truncate(20'000'000);
-    disk.setCapacity(disk.used() + 1'000'000 + capacity - before);
+    const uint64_t usable = disk.used() + capacity - before;
+    disk.setCapacity(usable + kFloorBytes);
     co_await expect("repaired: a full broker keeps its replicas", [&] { return logBytesOf(full) < before; });
     co_await rest();
     Broker& dead = anyHolder(&full);
     fleet_.takeDown(dead, false);
     co_await expect("repaired: a dead broker keeps its replicas", [&] {
-      if (logBytesOf(full) > capacity)
-        complain(fmt::format("survivor-not-full: node {} has {} bytes", full.id(), logBytesOf(full)));
+      if (disk.used() > usable)
+        complain(fmt::format("survivor-not-full: node {} uses {} bytes of {}", full.id(), disk.used(), usable));
       return image().replicaCount(dead.id()) == 0;
     });
     disk.setCapacity(UINT64_MAX);

@@ -42,6 +42,7 @@ TEST_CASE("topic settings: the defaults are Kafka's, but for durability and comp
     const char* synonym;
   };
   const Row expected[] = {
+      {"balance.mode", "on", 2, "balance.mode"},
       {"cleanup.policy", "delete", 7, "log.cleanup.policy"},
       {"compression.gzip.level", "-1", 3, "compression.gzip.level"},
       {"compression.lz4.level", "9", 3, "compression.lz4.level"},

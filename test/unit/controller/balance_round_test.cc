@@ -215,6 +215,21 @@ TEST_CASE("balance round: a busy broker is no reason to lose a rack") {
   const RoundPlan plan = cluster.plan();
   REQUIRE(plan.changes.size() == 1);
   CHECK(plan.changes[0].replicas == Replicas{1, 2, 6});
+  cluster.input.brokers[6].isSettled = false;
+  CHECK(cluster.plan().changes.empty());
+}
+
+TEST_CASE("balance round: a replica takes its space until it has left") {
+  BalancedCluster cluster = fourBrokers();
+  RoundInput::Partition& leaving = cluster.add("large", {1, 4}, 75 * kGB);
+  BalancedCluster::beginMove(leaving, MoveGoal::disk, 4, 2);
+  cluster.capacities[2] = 1000 * kGB;
+  cluster.add("t", {1, 2, 3}, 20 * kGB);
+  cluster.input.mode = config::BalanceMode::on;
+  cluster.kill(3);
+  CHECK(cluster.plan().changes.empty());
+  BalancedCluster::endMove(leaving);
+  CHECK(cluster.plan().changes.at(0).replicas == Replicas{1, 2, 4});
 }
 
 TEST_CASE("balance round: a move is cancelled only while its new replica does not count") {
@@ -225,6 +240,10 @@ TEST_CASE("balance round: a move is cancelled only while its new replica does no
   SUBCASE("mode") { cluster.input.mode = config::BalanceMode::repair; }
   SUBCASE("drained") { cluster.input.brokers[3].isSpared = true; }
   SUBCASE("down") { cluster.input.brokers[3].isGivenUp = true; }
+  SUBCASE("down in an outage") {
+    cluster.input.brokers[3].isGivenUp = true;
+    cluster.input.outage = "many are down";
+  }
   SUBCASE("stuck") { partition.isStuck = true; }
   SUBCASE("full") { cluster.add("large", {3}, 90 * kGB); }
   CHECK(cluster.plan().changes.at(0).replicas.empty());

@@ -247,7 +247,7 @@ class ControllerSamples {
                            .observers = some<QuorumState::Replica>(replica)};
       }
       case 12: return AlterSecurityResponse{{some<metadata::Acl>([&] { return acl(); }), {}}, flag()};
-      case 14:
+      case 13:
         return BalanceStatus{text(),
                              {{metadata::MoveGoal::disk, text(), flag()}},
                              {{partition(), metadata::MoveGoal::spread, node(), node(), number(), flag()}}};

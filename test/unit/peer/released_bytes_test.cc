@@ -41,8 +41,8 @@ TEST_CASE("released bytes: the controller's messages") {
                                       0x0ca06f44U, 0x6d8a7aecU, 0xc3cd4d30U, 0x44b97629U, 0x0ccfe998U,
                                       0xa92f01fbU, 0x1604066eU, 0xfecc7f72U, 0x4ea6cd1cU, 0x160479acU};
   constexpr uint32_t kOfResponses[ControllerSamples::kResponses] = {
-      0xd6928051U, 0x7c8f8301U, 0x0ec37495U, 0xd790db17U, 0xec9e9793U, 0xbe45579eU, 0x67f655f7U,
-      0x8f57d490U, 0xc304e545U, 0xa272bd51U, 0x1b885a06U, 0xe976004cU, 0x6f86a156U, 0x596fd740U};
+      0xd6928051U, 0x7c8f8301U, 0x0ec37495U, 0xd790db17U, 0xec9e9793U, 0xbe45579eU, 0x67f655f7U, 0x8f57d490U,
+      0xc304e545U, 0xa272bd51U, 0x1b885a06U, 0xe976004cU, 0x6f86a156U, 0x5250f8c1U, 0x596fd740U};
   for (size_t kind = 0; kind < std::size(kOfRequests); ++kind) {
     CAPTURE(kind);
     CHECK(checksumOfSamples<schema::Request>([&](auto& samples) { return samples.request(kind); }) ==
@@ -54,7 +54,7 @@ TEST_CASE("released bytes: the controller's messages") {
     CHECK(checksumOfSamples<schema::Answer>(make) == kOfResponses[kind]);
   }
   CHECK(checksumOfSamples<schema::Answer>([](auto& samples) { return Outcome(samples.failure()); }) == 0x43a1ea0eU);
-  CHECK(checksumOfSamples<schema::NodeStatus>([](auto& samples) { return samples.nodeStatus(); }) == 0xf647674aU);
+  CHECK(checksumOfSamples<schema::NodeStatus>([](auto& samples) { return samples.nodeStatus(); }) == 0x17e37547U);
   CHECK(checksumOfSamples<schema::JoinRequest>([](auto& samples) { return samples.joinRequest(); }) == 0x7a2384b0U);
 }
 

@@ -13,6 +13,20 @@ declare namespace Api {
     partitions: List<number>;
     topic: string;
   }
+  interface BalanceMove {
+    bytes: number;
+    from: number;
+    goal: string;
+    partition: number;
+    running: boolean;
+    to: number;
+    topic: string;
+  }
+  interface BalanceNote {
+    blocked: boolean;
+    goal: string | null;
+    text: string;
+  }
   interface Broker {
     answered: boolean;
     disk: Disk | null;
@@ -533,6 +547,7 @@ declare namespace Api {
     adding: List<number>;
     bytes: number | null;
     copied_bytes: number | null;
+    goal: string | null;
     in_sync: List<number>;
     partition: number;
     removing: List<number>;
@@ -1129,6 +1144,10 @@ declare namespace Api {
     "POST /reassignments": {
       arguments: { dry_run?: boolean; partitions: List<PlannedPartition>; seen?: string; throttle?: number | null; };
       result: { dry_run: boolean; seen?: string; summary: MoveSummary; };
+    }
+    "GET /reassignments/balance": {
+      arguments: {  };
+      result: { mode: string; moves: List<BalanceMove>; notes: List<BalanceNote>; };
     }
     "POST /reassignments/balance": {
       arguments: { dry_run?: boolean; seen?: string; throttle?: number | null; };
