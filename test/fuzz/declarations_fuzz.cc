@@ -64,8 +64,8 @@ std::vector<Buffer> fuzzSeeds() {
         "[[quota]]\ndefault_user=true\nclient_id='c'\nproducer_byte_rate='1M'\nrequest_percentage=0.5\n",
         ("[[limit]]\nprefix='a'\npartitions='1..48'\nreplicas=3\ntotal_partitions=500\n[limit.config]\n"
          "retention.ms='1h..-1'\nretention.bytes='..1.5G'\n[[topic]]\nname='ab'\npartitions=2\n"),
-        "[[limit]]\nprefix='*'\nconfig={'cleanup.policy'=['compact,delete',''],durability='..',retention.policy='a|b'}"
-        "\n",
+        ("[[limit]]\nprefix='*'\nconfig={'cleanup.policy'=['compact,delete',''],durability='..',retention.policy='a|b'}"
+         "\n"),
         ("items:\n- {kind: Secret, metadata: {name: u}, data: {password: cHc=}}\n- {apiVersion: kafka.strimzi.io/v1, "
          "kind: KafkaUser, metadata: {name: u}, spec: {authentication: {type: scram-sha-512}}}"),
         "meta: &m {name: t}\nspec:\n  <<: [*m]\n  partitions: 1\n  retentionMinutes: 5\n---\n",

@@ -293,6 +293,7 @@ class BalancingRun {
     const std::string topic = topicAt(random_.below(kTopics));
     const metadata::Partition before = partitionOf(topic);
     std::vector<int32_t> replicas;
+    replicas.reserve(before.replicas.size());
     for (const NodeId node : before.replicas) replicas.push_back(node.value());
     for (Broker* other : fleet_.shuffled())
       if (other->node.id() > voters_ && std::ranges::count(before.replicas, other->id()) == 0)
