@@ -23,9 +23,13 @@ Replicas numbersOf(const std::vector<NodeId>& nodes) {
 }
 
 // With its default, so that it leaves the decision to the brokers' value.
+// A new replica of a tiered partition copies only what the store lacks. If the store has lost objects, the old replica
+// may have their last copy, so only a repair moves it.
 config::BalanceMode ownModeOf(const metadata::Image& image, std::string_view topic) {
   const metadata::ConfigsRef configs = image.topicConfigs(topic);
-  return configs->contains("balance.mode") ? config::resolveTopic({}, *configs).balanceMode : config::BalanceMode::on;
+  if (!configs->contains("balance.mode") && !configs->contains("remote.storage.enable")) return config::BalanceMode::on;
+  const config::TopicSettings own = config::resolveTopic({}, *configs);
+  return own.remoteStorage ? std::min(own.balanceMode, config::BalanceMode::repair) : own.balanceMode;
 }
 
 std::vector<TopicIdPartition> ownMovesIn(const metadata::Image& image) {

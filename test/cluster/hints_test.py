@@ -476,6 +476,13 @@ def test_a_repaired_broker_is_decommissioned():
         sh.paste(f"{said[0]} {at}")
 
 
+def test_a_repair_that_is_blocked():
+    with Quorum(1, *QUICK, "--set=balance.repair.after.ms=1000", brokers=2) as cluster, Reader() as sh:
+        cluster[2].mq("topic", "create", "t", "-r", "2")
+        cluster[3].kill()
+        sh.paste(advice(cluster[2], "balance-blocked"))
+
+
 def claim_as_health_says(node, words):
     """A dry run, so that the other side still has the condition. tier_safety_test.py follows the advice to its end."""
     wait_reported(node, words)

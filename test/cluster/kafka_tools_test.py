@@ -47,7 +47,7 @@ def test_mirror_maker_is_offered_none_of_mqs_own_settings():
             for topic in "plain", "own":
                 entries = described(client, topic)
                 copied = {name: entry for name, entry in entries.items() if not entry.readOnly and entry.configSource != STATIC}
-                assert entries.keys() - copied.keys() == {*OWN, "remote.log.recall"}
+                assert entries.keys() - copied.keys() == {*OWN, "remote.log.recall", "balance.mode"}
                 assert [name for name, entry in copied.items() if entry.configSource != DEFAULT] == ["retention.ms"]
                 assert not entries["compression.type"].readOnly
         assert {name: entries[name].value for name in OWN} == OWN

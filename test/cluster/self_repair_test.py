@@ -6,7 +6,7 @@ from support import openmetrics
 from support.api import with_api
 from support.disks import disk_cluster
 from support.quorum import Quorum
-from support.tiered import settings
+from support.tiered import DirectoryStore, settings
 from support.traffic import place, send
 from support.wire import eventually
 
@@ -117,6 +117,17 @@ def test_a_sole_replica_on_a_dead_broker_makes_no_outage_of_the_next_death():
         cluster[6].kill()
         cluster[4].kill()
         assert eventually(lambda: holders(cluster, "t") == {2, 3, 5}, WITHIN), notes(cluster)
+
+
+def test_a_tiered_topic_is_repaired_but_not_spread():
+    with DirectoryStore() as store, Quorum(1, *store.arguments, *QUICK, brokers=2) as cluster:
+        place(cluster.any(), "tiered", *[[2, 3]] * 12, remote_storage_enable="true")
+        place(cluster.any(), "plain", *[[2, 3]] * 4)
+        cluster.add(4)
+        assert eventually(lambda: 4 in holders(cluster, "plain") and not status(cluster)["moves"], WITHIN), notes(cluster)
+        assert holders(cluster, "tiered") == {2, 3}
+        cluster[3].kill()
+        assert eventually(lambda: holders(cluster, "tiered") == {2, 4}, WITHIN), notes(cluster)
 
 
 def test_a_blocked_repair_names_its_remedy_on_every_node():
