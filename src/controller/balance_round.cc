@@ -156,22 +156,25 @@ class RoundPlanner : ReplicaLayout {
     const State& state = stateOf(partition);
     const Replacement move{state.from, state.to};
     const bool isAllowed = allows(std::min(input_.mode, state.mode), state.goal);
-    const bool counts = hasBroker(state.inSync, state.to) || hasBroker(state.eligible, state.to);
-    if (state.leader >= 0 && !counts) {
+    const auto counts = [&](int32_t node) { return hasBroker(state.inSync, node) || hasBroker(state.eligible, node); };
+    if (state.leader >= 0 && !counts(state.to)) {
       std::string why = isAllowed ? whyCancelled(state) : "";
       if (isAllowed && why.empty()) return noteRunning(partition, state.goal, move);
       plan_.changes.push_back({moveOf(partition, state.goal, move), {}, std::move(why)});
       return replace(partition, {state.to, state.from});
     }
     // The move cannot end without a replica that stays. If that one is lost, the source stays in its place.
-    const std::optional<int32_t> lost = lostReplica(state);
     const bool hasBoth = hasBroker(state.inSync, state.to) && hasBroker(state.inSync, state.from);
-    if (state.leader >= 0 && lost && hasBoth && allows(std::min(input_.mode, state.mode), MoveGoal::repair)) {
+    const auto lost = std::ranges::find_if(
+        state.replicas, [&](int32_t node) { return isLost(state, node) && (hasBoth || !counts(node)); });
+    if (state.leader >= 0 && lost != state.replicas.end() && counts(state.from) &&
+        allows(std::min(input_.mode, state.mode), MoveGoal::repair)) {
       replace(partition, {*lost, state.from});
       return plan_.changes.push_back({moveOf(partition, MoveGoal::repair, {*lost, state.to}), partition.next});
     }
     noteRunning(partition, state.goal, move);
-    wait(state.goal, partition, "the move ends when more replicas are in sync; start their brokers", lost.has_value());
+    wait(state.goal, partition, "the move ends when more replicas are in sync; start their brokers",
+         lostReplica(state).has_value());
   }
 
   // --- repair
@@ -233,7 +236,9 @@ class RoundPlanner : ReplicaLayout {
     };
     if (state.mode == config::BalanceMode::off) return waitFor("the topic has balance.mode=off", false);
     if (state.leader < 0) return waitFor("there is no leader to copy from; bring a replica back", true);
-    if (state.isMoving) return waitFor("an operator's reassignment is under way", false);
+    if (state.isMoving)
+      return waitFor("an operator's reassignment is under way; finish or cancel it",
+                     state.inSync.size() < state.minInSync);
     if (!input_.outage.empty() && !(areMostUp && state.inSync.size() < state.minInSync)) {
       const bool lasts = std::ranges::count_if(input_.brokers, [&](const auto& one) {
                            return one.second.isDown && brokers_.at(one.first).holds > 0;

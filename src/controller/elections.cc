@@ -165,10 +165,19 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
   };
   // A replica that stays and is down does not hold up the move if each removed copy has an in-sync replacement. One of
   // those that stay must be in sync too: after an unclean election, the new ones may lack records.
-  const bool isReplaced = partition.adding.size() >= partition.removing.size() &&
-                          std::ranges::all_of(partition.adding, isInSync) &&
-                          std::ranges::count_if(target, isInSync) > std::ssize(partition.adding);
-  if (!isReplaced && !std::ranges::all_of(target, isInSync)) return false;
+  const auto isReplacedBy = [&](const auto& counts) {
+    return partition.adding.size() >= partition.removing.size() && std::ranges::all_of(partition.adding, counts) &&
+           std::ranges::count_if(target, counts) > std::ssize(partition.adding);
+  };
+  // An eligible replica has all committed records too. The balancer cannot repair a partition before its move has
+  // ended.
+  const auto isComplete = [&](NodeId node) {
+    return isInSync(node) ||
+           (has(partition.eligibleLeaders, node) && !partition.isAway(node) && !partition.unverified.contains(node));
+  };
+  const bool dropsStaleOnly = partition.moveGoal == metadata::MoveGoal::repair && partition.leader != kNoNode &&
+                              isReplacedBy(isComplete) && std::ranges::none_of(partition.removing, isComplete);
+  if (!isReplacedBy(isInSync) && !dropsStaleOnly && !std::ranges::all_of(target, isInSync)) return false;
   // The one replica that the new ones were copied from may be a backup that nobody has noticed.
   const auto isSource = [&](NodeId node) { return isInSync(node) && !has(partition.adding, node); };
   if (!partition.adding.empty() && std::ranges::count_if(partition.replicas, isSource) <= 1) {

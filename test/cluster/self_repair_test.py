@@ -2,6 +2,8 @@
 import json
 import os
 
+import pytest
+
 from support import openmetrics
 from support.api import with_api
 from support.disks import disk_cluster
@@ -128,6 +130,34 @@ def test_a_tiered_topic_is_repaired_but_not_spread():
         assert holders(cluster, "tiered") == {2, 3}
         cluster[3].kill()
         assert eventually(lambda: holders(cluster, "tiered") == {2, 4}, WITHIN), notes(cluster)
+
+
+@pytest.mark.parametrize("second", ["from", "to"])
+def test_a_move_does_not_hold_up_the_repair_after_two_deaths(second):
+    with Quorum(1, *QUICK, "--set=balance.mode=off", brokers=2) as cluster:
+        place(cluster.any(), "t", *[[2, 3]] * 5, min_insync_replicas=2, **SEGMENTS)
+        for partition in range(5):
+            fill(cluster, "t", 3, partition)
+        cluster.add(4)
+        set_all(cluster, "balance.bytes.per.second=1000", "balance.mode=on")
+        move = eventually(lambda: status(cluster)["moves"], WITHIN)[-1]
+
+        def state():
+            return cluster.describe("t")[move["partition"]]
+        set_all(cluster, "balance.repair.after.ms=10m")
+        staying = 5 - move["from"]
+        cluster[staying].kill()
+        assert eventually(lambda: staying not in state()["isr"], WITHIN)
+        set_all(cluster, "balance.bytes.per.second=50M")
+        assert eventually(lambda: 4 in state()["isr"], WITHIN)
+        cluster.add(5)
+        cluster.add(6)
+        cluster[move[second]].kill()
+        assert eventually(lambda: len(state()["isr"]) == 1, WITHIN)
+        set_all(cluster, "balance.repair.after.ms=3s")
+        assert eventually(lambda: len(state()["replicas"]) == len(state()["isr"]) == 2, WITHIN), notes(cluster)
+        read = cluster.mq("consume", "t", "-p", str(move["partition"]), "-e", "-f", r"%o\n")
+        assert read.stdout.split() == [str(offset) for offset in range(6)]
 
 
 def test_a_blocked_repair_names_its_remedy_on_every_node():

@@ -260,6 +260,13 @@ TEST_CASE("balance round: if the replica that stays is lost, the source of the m
   BalancedCluster::beginMove(partition, MoveGoal::spread, 2, 4);
   partition.inSync.push_back(4);
   cluster.kill(3);
+  for (const int32_t next : {2, 4}) {
+    SUBCASE(fmt::format("broker {} dies too, and is eligible", next).c_str()) {
+      cluster.kill(next);
+      partition.eligible = {next};
+    }
+  }
+  SUBCASE("both run") {}
   CHECK(cluster.plan().changes.at(0).replicas == Replicas{2, 4});
 }
 
