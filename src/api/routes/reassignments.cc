@@ -167,6 +167,27 @@ Reply getPlan(Call& call) {
   co_return co_await decideOnLayout(call, Pool::background, describableTopics(call), std::move(decide), reports);
 }
 
+// For the plans of the commands. `replicas` has the topic, the partition and the bytes of each.
+Reply answerSizes(Call& call) {
+  if (const auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
+  const auto reports = co_await call.context.measureBrokers();
+  const auto describe = [](const admin::ClusterLayout& layout) {
+    Json brokers = Json::array();
+    for (const auto& [id, space] : layout.sizes.brokers) {
+      Json replicas = Json::array();
+      for (const auto& [name, bytes] : space.replicas)
+        replicas.push_back(Json::array({name.topic, name.partition, bytes}));
+      brokers.push_back({{"id", id},
+                         {"log_bytes", space.logBytes},
+                         {"free_bytes", space.freeBytes},
+                         {"disk_free_bytes", space.diskFreeBytes},
+                         {"replicas", std::move(replicas)}});
+    }
+    return Json{{"high_percent", layout.sizes.highPercent}, {"brokers", std::move(brokers)}};
+  };
+  co_return co_await decideOnLayout(call, Pool::background, {}, describe, reports);
+}
+
 // --- changes
 
 Reply carryOut(Call& call, Pool pool, std::function<Result<admin::Assignment>(const admin::ClusterLayout&)> plan,
@@ -383,6 +404,7 @@ constexpr Route kReassignmentRoutes[] = {
      .arguments = kCancelArguments,
      .result = kCancelResult,
      .handle = postCancel},
+    {.name = "reassignments.sizes", .isOnKafkaPort = true, .handle = answerSizes},
     {.name = "reassignments.own-moves", .isOnKafkaPort = true, .handle = answerOwnMoves},
     {.name = kReplicaSizesRoute, .handle = answerReplicaSizes},
 };

@@ -13,25 +13,6 @@ namespace {
 
 constexpr size_t kShownMovesMax = 20;
 
-// Directories with the same figures are taken to share a file system.
-std::optional<controller::Sizes::Broker> spaceOfBroker(const std::vector<LogDirectory>& directories) {
-  controller::Sizes::Broker space;
-  std::set<std::pair<int64_t, int64_t>> seen;
-  for (const LogDirectory& directory : directories) {
-    if (directory.errorCode != Error::none || directory.usableBytes < 0) continue;
-    if (seen.emplace(directory.totalBytes, directory.usableBytes).second) space.freeBytes += directory.usableBytes;
-    space.diskFreeBytes = std::max(space.diskFreeBytes, directory.usableBytes);
-    for (const auto& topic : directory.topics) {
-      for (const auto& row : topic.partitions) {
-        if (row.isFutureKey) continue;
-        space.logBytes += row.partitionSize;
-        space.replicas[{topic.name, row.partitionIndex}] = row.partitionSize;
-      }
-    }
-  }
-  return seen.empty() ? std::nullopt : std::optional(std::move(space));
-}
-
 }  // namespace
 
 std::map<TopicPartition, int32_t> ownMovesOf(Client& client) {
@@ -52,25 +33,23 @@ void addOwnMoves(Client& client, ClusterView& view) {
 }
 
 void addSizes(Client& client, ClusterView& view) {
-  const std::string first = client.where();
-  client.forEach(view.alive, [&](const auto& alive) {
-    const int32_t broker = alive.first;
-    // The command has already warned of a broker whose settings it may not read.
-    if (!view.brokers.at(broker).isDrained.has_value()) return;
-    try {
-      const std::optional<int32_t> percent =
-          naturalOf<int32_t>(brokerSetting(client, broker, "balance.disk.percent").value_or(""));
-      if (!percent) return;
-      view.sizes.highPercent = *percent;
-      if (auto space = spaceOfBroker(logDirectories(client, broker)))
-        view.sizes.brokers[broker] = std::move(*space);
-      else
-        printNote("warning: broker {} may have no room; it reports no free space", broker);
-    } catch (const CommandError& error) {
-      printNote("warning: broker {} may have no room: {}", broker, error.message);
-    }
-  });
-  client.returnTo(first);
+  const Result<OutputJson> result = tryRoute(client, "reassignments.sizes", OutputJson::object());
+  if (!result) {
+    if (!isUnknownRoute(result.errorCode()))
+      printNote("warning: the brokers may have no room: {}", result.failure().message);
+    return;
+  }
+  view.sizes.highPercent = result->at("high_percent").get<int32_t>();
+  for (const OutputJson& broker : result->at("brokers")) {
+    controller::Sizes::Broker& space = view.sizes.brokers[broker.at("id").get<int32_t>()];
+    space = {broker.at("log_bytes").get<int64_t>(), broker.at("free_bytes").get<int64_t>(),
+             broker.at("disk_free_bytes").get<int64_t>()};
+    for (const OutputJson& replica : broker.at("replicas"))
+      space.replicas[{replica.at(0).get<std::string>(), replica.at(1).get<int32_t>()}] = replica.at(2).get<int64_t>();
+  }
+  for (const auto& [broker, rack] : view.alive)
+    if (view.alive.size() > 1 && !view.sizes.brokers.contains(broker))
+      printNote("warning: broker {} may have no room; it has not reported its free space", broker);
 }
 
 bool fillsEmptyBrokers(Client& client) {
