@@ -120,6 +120,7 @@ class Fleet:
         victim = max(self.cluster.serving)
         witness = self.cluster.any(but=[victim])
         self.command("config", "set", "--all-brokers", f"balance.repair.after.ms={delay_seconds}s")
+        time.sleep(2 * delay_seconds)  # until its absence in the last stage no longer counts toward the delay
         self.cluster[victim].kill()
         time.sleep(delay_seconds)
         with self.stage("a dead broker, from its delay to its repair"):
