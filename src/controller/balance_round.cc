@@ -339,9 +339,10 @@ class RoundPlanner : ReplicaLayout {
 
   void relieve(int32_t from) {
     const Sizes::Broker& space = *brokers_.at(from).space;
-    bool hasWay = false, hasRunaway = false;
+    bool hasWay = false, hasRunaway = false, isAnyAllowed = false;
     for (Partition* partition : largestOn(from)) {
       if (!isAbove(from, highMark())) break;
+      isAnyAllowed |= stateOf(*partition).mode == config::BalanceMode::on;
       hasRunaway |= runaways_.contains(partition);
       if (!mayMove(*partition, MoveGoal::disk, from)) continue;
       const auto choose = [&](const auto& accepts) { return relief(*partition, from, accepts); };
@@ -357,6 +358,12 @@ class RoundPlanner : ReplicaLayout {
       return note(MoveGoal::disk, fmt::format("{}: {} moving", state, counted(moving, "replica")));
     if (std::ranges::any_of(std::views::keys(input_.brokers), [&](int32_t node) { return isSettling(node); }))
       return note(MoveGoal::disk, state + ", and waits for a broker that has only just started");
+    if (!isAnyAllowed)
+      return note(MoveGoal::disk,
+                  state +
+                      ", and its topics are tiered or have their own balance.mode; lower a local retention, or move "
+                      "replicas by hand",
+                  true);
     note(MoveGoal::disk,
          state +
              (hasRunaway

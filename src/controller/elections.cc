@@ -169,14 +169,12 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
     return partition.adding.size() >= partition.removing.size() && std::ranges::all_of(partition.adding, counts) &&
            std::ranges::count_if(target, counts) > std::ssize(partition.adding);
   };
-  // An eligible replica has all committed records too. The balancer cannot repair a partition before its move has
-  // ended.
-  const auto isComplete = [&](NodeId node) {
-    return isInSync(node) ||
-           (has(partition.eligibleLeaders, node) && !partition.isAway(node) && !partition.unverified.contains(node));
+  // The balancer cannot repair a partition before its move has ended, so that ends once all candidates stay.
+  const auto isCandidate = [&](NodeId node) {
+    return has(partition.isr, node) || has(partition.eligibleLeaders, node);
   };
   const bool dropsStaleOnly = partition.moveGoal == metadata::MoveGoal::repair && partition.leader != kNoNode &&
-                              isReplacedBy(isComplete) && std::ranges::none_of(partition.removing, isComplete);
+                              isReplacedBy(isCandidate) && std::ranges::none_of(partition.removing, isCandidate);
   if (!isReplacedBy(isInSync) && !dropsStaleOnly && !std::ranges::all_of(target, isInSync)) return false;
   // The one replica that the new ones were copied from may be a backup that nobody has noticed.
   const auto isSource = [&](NodeId node) { return isInSync(node) && !has(partition.adding, node); };

@@ -32,7 +32,7 @@ void addOwnMoves(Client& client, ClusterView& view) {
       view.partitions.at(name).balancingTo = target;
 }
 
-void addSizes(Client& client, ClusterView& view) {
+void addSizes(Client& client, ClusterView& view) try {
   const Result<OutputJson> result = tryRoute(client, "reassignments.sizes", OutputJson::object());
   if (!result) {
     if (!isUnknownRoute(result.errorCode()))
@@ -50,6 +50,9 @@ void addSizes(Client& client, ClusterView& view) {
   for (const auto& [broker, rack] : view.alive)
     if (view.alive.size() > 1 && !view.sizes.brokers.contains(broker))
       printNote("warning: broker {} may have no room; it has not reported its free space", broker);
+} catch (const CommandError& error) {  // a silent broker delays the response
+  if (error.message.empty()) throw;
+  printNote("warning: the brokers may have no room: {}", error.message);
 }
 
 bool fillsEmptyBrokers(Client& client) {

@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 
 #include "base/random.h"
+#include "controller/elections.h"
 #include "controller/reassign_plan.h"
 
 namespace mq::controller {
@@ -270,6 +271,25 @@ TEST_CASE("balance round: if the replica that stays is lost, the source of the m
   CHECK(cluster.plan().changes.at(0).replicas == Replicas{2, 4});
 }
 
+TEST_CASE("balance round: a repair ends without its new replica in sync only if it drops no candidate") {
+  const NodeId source(2), lost(3), target(4);
+  metadata::Partition partition;
+  partition.replicas = {target, source, lost};
+  partition.isr = {source};
+  partition.leader = source;
+  partition.eligibleLeaders = partition.adding = {target};
+  partition.unverified = metadata::UnverifiedReplicas({target});
+  partition.removing = {lost};
+  partition.moveGoal = MoveGoal::repair;
+  bool ends = false;
+  SUBCASE("all candidates stay") { ends = true; }
+  SUBCASE("an operator's move") { partition.moveGoal = MoveGoal::none; }
+  SUBCASE("the old replica is a candidate") { partition.eligibleLeaders.push_back(lost); }
+  SUBCASE("the new replica is none") { partition.eligibleLeaders.clear(); }
+  const auto judge = [&](NodeId node) { return node == source ? MayLead::yes : MayLead::no; };
+  CHECK(Elections::finishReassignment(partition, judge, {.minInSync = 2}) == ends);
+}
+
 TEST_CASE("balance round: a partition that would fill the next broker too stays") {
   BalancedCluster cluster = fourBrokers();
   RoundInput::Partition& large = cluster.add("t", {1, 2}, 50 * kGB);
@@ -278,6 +298,8 @@ TEST_CASE("balance round: a partition that would fill the next broker too stays"
   large.growth = 60 * kGB;
   CHECK(cluster.plan().changes.empty());
   CHECK(hasBlocked(cluster.plan(), "grow too fast"));
+  for (auto& [name, partition] : cluster.input.partitions) partition.mode = config::BalanceMode::repair;
+  CHECK(hasBlocked(cluster.plan(), "its topics are tiered"));
 }
 
 TEST_CASE("balance round: an operator's plan relieves a full broker, and fills none") {
