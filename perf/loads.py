@@ -31,6 +31,12 @@ class Load:
 
 
 MANY = 1_000_000
+PLAIN_MAX = Load(keys=MANY, window=2000)
+COMPRESSED_MAX = {
+    "lz4-max": dataclasses.replace(PLAIN_MAX, codec="lz4"),
+    "zstd-max": dataclasses.replace(PLAIN_MAX, codec="zstd", batch=65_536),
+    "snappy-max": dataclasses.replace(PLAIN_MAX, codec="snappy", size=100),
+}
 LOADS = {
     "keys-max": Load(partitions=288, producers=16, size=300, keys=MANY, window=500, linger=1),  # first, as it warms Kafka fastest
     "keys": Load(partitions=288, rate=15_000, size=300, keys=MANY),
@@ -50,7 +56,8 @@ LOADS = {
     "transactions-wide": Load(nodes=3, partitions=300, producers=4, keys=MANY, size=300, transaction=1000),
     "zstd": Load(rate=20_000, batch=131_072, codec="zstd"),
     "gzip": Load(rate=20_000, batch=131_072, codec="gzip"),
-    "lz4-max": Load(keys=MANY, window=2000, codec="lz4"),
+    "plain-max": PLAIN_MAX,
+    **COMPRESSED_MAX,
     "plain-readers": Load(rate=40_000, batch=131_072, groups=3, software="other"),
     "large": Load(partitions=12, rate=90, size=900_000, window=16, batch=1_000_000),
     "tls": Load(producers=50, rate=10_000, groups=3, tls=True),
@@ -69,6 +76,7 @@ README_ROWS = {
     "one-by-one": "1 producer that waits for each record",
     "requests": "64 producers that wait for each record",
     "one-partition": "1 producer, 1 partition",
+    "lz4-max": "4 producers that compress with lz4, keyed records of 1 KiB",
     "transactions": "16 producers, transactions of 50 records",
     "reference-max": "3 nodes, 3 replicas, keyed records of 1 KiB, 3 groups",
     "reference": "the same, paced",
