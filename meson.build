@@ -14,8 +14,8 @@ endif
 
 # The versions of Debian 12, the oldest that are tested. An older library would fail minutes into the build.
 too_old = []
-foreach name, least : {'CLI11': '2.1', 'fmt': '9.1', 'kj': '0.9', 'libcurl': '7.88', 'libuv': '1.44', 'libzstd': '1.5',
-                       'nlohmann_json': '3.11', 'openssl': '3.0', 'rdkafka': '2.0', 'spdlog': '1.10', 'tomlplusplus': '3.3'}
+foreach name, least : {'CLI11': '2.1', 'fmt': '9.1', 'kj': '0.9', 'libcurl': '7.88', 'liblz4': '1.9.4', 'libuv': '1.44',
+                       'libzstd': '1.5', 'nlohmann_json': '3.11', 'openssl': '3.0', 'rdkafka': '2.0', 'spdlog': '1.10', 'tomlplusplus': '3.3'}
   library = dependency(name, required: false)
   if library.found() and library.version().version_compare('<' + least)
     too_old += '@0@ is @1@, and mq needs @2@'.format(name, library.version(), least)

@@ -6,6 +6,7 @@
 
 #include <lz4frame.h>
 #include <snappy.h>
+#include <xxhash.h>
 #include <zlib.h>
 #include <zstd.h>
 #include <zstd_errors.h>
@@ -123,6 +124,7 @@ constexpr uint32_t kLz4Magic = 0x184D2204;
 constexpr size_t kLz4FlagsAt = 4;
 constexpr uint8_t kLz4FlagsReserved = 0x03;  // bit 0: a dictionary, which nobody here has
 constexpr uint8_t kLz4BlocksIndependent = 0x20;
+constexpr uint8_t kLz4ContentChecksum = 0x04, kLz4BlockChecksums = 0x10;
 
 constexpr uint32_t kZstdMagic = 0xFD2FB528;
 constexpr uint32_t kZstdSkippableMagic = 0x184D2A50;  // low four bits free
@@ -350,25 +352,35 @@ struct Decompressor::Contexts {
   Result<void> decompressLz4(Bytes compressed, size_t plainBytesMax, Scratch& out) {
     std::string_view problem = problemOfLz4Header(compressed);
     if (!problem.empty()) return corrupt(Codec::lz4, problem);
-    if (!lz4) {
+    // Only a context that has finished its frame is used again. After a reset, liblz4 1.9.4 would still expect the rest
+    // of the last frame's content size, and refuse good frames.
+    auto context = std::move(lz4);
+    if (!context) {
       LZ4F_dctx* made = nullptr;
       if (LZ4F_isError(LZ4F_createDecompressionContext(&made, LZ4F_VERSION))) throw std::bad_alloc();
-      lz4.reset(made);
+      context.reset(made);
     }
-    LZ4F_resetDecompressionContext(lz4.get());
+    // libxxhash is several times faster than the copy in Debian's liblz4. The option would skip block checksums too.
+    const bool sumsHere = (compressed[kLz4FlagsAt] & (kLz4ContentChecksum | kLz4BlockChecksums)) == kLz4ContentChecksum;
+    const LZ4F_decompressOptions_t options{.skipChecksums = sumsHere};
     out.room(std::min({declaredLz4Bytes(compressed), plainBytesMax, kStepBytesMax}));
-    while (true) {
+    for (size_t hint = 1; hint != 0;) {
       MutableBytes room = out.room(out.size() < out.capacity() ? 1 : nextRoom(plainBytesMax, out.size()));
       size_t written = std::min(room.size(), plainBytesMax - out.size() + 1);
       size_t taken = compressed.size();
-      size_t hint = LZ4F_decompress(lz4.get(), room.data(), &written, compressed.data(), &taken, nullptr);
+      hint = LZ4F_decompress(context.get(), room.data(), &written, compressed.data(), &taken, &options);
       if (LZ4F_isError(hint)) return corrupt(Codec::lz4, LZ4F_getErrorName(hint));
       out.advance(written);
       compressed = compressed.subspan(taken);
       if (out.size() > plainBytesMax) return tooLarge(Codec::lz4, plainBytesMax);
-      if (hint == 0) return {};
-      if (written == 0 && taken == 0) return corrupt(Codec::lz4, "the data is truncated");
+      if (hint != 0 && written == 0 && taken == 0) return corrupt(Codec::lz4, "the data is truncated");
     }
+    if (sumsHere &&
+        loadLittleEndian32(compressed.data() - sizeof(uint32_t)) != XXH32(out.bytes().data(), out.size(), 0))
+      return corrupt(Codec::lz4, "the content checksum is wrong");
+    LZ4F_resetDecompressionContext(context.get());  // or skipChecksums would stay set
+    lz4 = std::move(context);
+    return {};
   }
 
   // In one go per frame, so that the output is the window, whatever window the frame asks for. If it does not fit, once

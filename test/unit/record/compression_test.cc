@@ -41,6 +41,14 @@ Buffer bomb(Codec codec, size_t count) {
   return all;
 }
 
+Buffer lz4Frame(Bytes plain, LZ4F_frameInfo_t info) {
+  LZ4F_preferences_t preferences{.frameInfo = info};
+  preferences.frameInfo.blockMode = LZ4F_blockIndependent;
+  Buffer bytes(LZ4F_compressFrameBound(plain.size(), &preferences));
+  bytes.resize(LZ4F_compressFrame(bytes.data(), bytes.size(), plain.data(), plain.size(), &preferences));
+  return bytes;
+}
+
 Error outcome(Codec codec, Bytes bytes, size_t limit = 1_MiB) {
   Decompressor decompressor;
   Scratch out;
@@ -187,6 +195,50 @@ TEST_CASE("lz4 frames that Java cannot read are refused") {
 
   Buffer skippable = {0x50, 0x2A, 0x4D, 0x18, 0, 0, 0, 0};
   CHECK(outcome(Codec::lz4, skippable) == Error::corruptMessage);
+}
+
+TEST_CASE("an lz4 frame with any kind of checksum is refused after any changed byte, whatever frame came before") {
+  Prng random(11);
+  Buffer noise(300), text(300, 'x');
+  for (uint8_t& byte : noise) byte = static_cast<uint8_t>(random.next());
+  const Buffer before = lz4Frame(text, {.contentChecksumFlag = LZ4F_contentChecksumEnabled});
+  Workspace workspace;
+  const auto open = [&](Bytes frame) {
+    return workspace.decompressor.decompress(Codec::lz4, frame, 1_MiB, workspace.plain).errorCode();
+  };
+  for (const Buffer& plain : {noise, text, Buffer()}) {
+    for (int checksums = 1; checksums <= 3; ++checksums) {
+      CAPTURE(checksums);
+      Buffer frame = lz4Frame(plain, {.contentChecksumFlag = static_cast<LZ4F_contentChecksum_t>(checksums & 1),
+                                      .blockChecksumFlag = static_cast<LZ4F_blockChecksum_t>(checksums >> 1)});
+      Buffer followed = frame;
+      append(followed, noise);
+      REQUIRE(open(followed) == Error::none);
+      REQUIRE(std::ranges::equal(workspace.plain.bytes(), plain));
+      for (uint8_t& byte : frame) {
+        REQUIRE(open(before) == Error::none);
+        byte ^= 0x10;
+        CHECK(open(frame) == Error::corruptMessage);
+        byte ^= 0x10;
+      }
+    }
+  }
+}
+
+TEST_CASE("a frame that was refused half way does not harm the next one") {
+  const Buffer large(300'000, 'a'), small(1000, 'b');
+  for (Codec codec : kCompressing) {
+    CAPTURE(nameOf(codec));
+    const Buffer refused = compressed(codec, large);  // as lz4, it states its size, and the next one does not
+    const Buffer next = codec == Codec::lz4 ? lz4Frame(small, {}) : compressed(codec, small);
+    for (const auto& [bytes, limit] :
+         {std::pair(Bytes(refused), 100'000), {Bytes(refused).first(refused.size() - 9), 1'000'000}}) {
+      Workspace workspace;
+      REQUIRE_FALSE(workspace.decompressor.decompress(codec, bytes, limit, workspace.plain).has_value());
+      CHECK(workspace.decompressor.decompress(codec, next, limit, workspace.plain).errorCode() == Error::none);
+      CHECK(std::ranges::equal(workspace.plain.bytes(), small));
+    }
+  }
 }
 
 TEST_CASE("changed bytes give the right bytes, other bytes or an error, and never a step outside") {
