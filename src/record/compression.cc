@@ -302,10 +302,13 @@ void Compressor::compressLz4Quickly(uint64_t source, bool isCpuScarce, Bytes pla
     const Bytes probed = plain.subspan(plain.size() / 2, std::min(plain.size() / 2, kProbedBytes));
     if (contexts_->compressLz4(0, probed).size() >= probed.size()) return;
   }
-  const int acceleration = speeds->choose(source, isCpuScarce, plain);
+  const int acceleration = speeds->choose(source, isCpuScarce);
   Bytes frame = contexts_->compressLz4(1 - acceleration, plain);  // the frame library's levels below 0 accelerate
-  if (acceleration > 1 && !speeds->confirm(source, plain.size(), frame.size()))
+  if (const size_t quickBytes = frame.size();
+      acceleration > 1 && !speeds->isTypical(source, plain.size(), quickBytes)) {
     frame = contexts_->compressLz4(0, plain);
+    speeds->compare(source, plain.size(), quickBytes, frame.size());
+  }
   speeds->noteResult(source, frame.size() < plain.size() - plain.size() / 16);
   out.insert(out.end(), frame.begin(), frame.end());
 }

@@ -1,25 +1,23 @@
 #include "record/lz4_speeds.h"
 
 #include <algorithm>
-#include <cmath>
+#include <utility>
 
-#include <lz4.h>
-
-#include "base/types.h"
+#include "record/recompress.h"
 
 namespace mq::record {
 namespace {
 
-constexpr size_t kLz4SampleBytesMax = 64_KiB;  // one block of a frame
-constexpr uint64_t kLz4FirstSampleAfter = 256_KiB;
-constexpr uint64_t kLz4SampleEvery = 8_MiB;
-constexpr uint64_t kLz4MissedBytesMax = 512_KiB;
-constexpr int kLz4Accelerations[] = {40, 16, 6, 3};
-// Together these keep a batch within 10 % of its size at acceleration 1, or within 30 % while CPU time is scarce.
-constexpr double kLz4GrowthMax = 1.04;
+constexpr std::array kLz4Accelerations{1, 2, 3, 6, 16, 40};
+constexpr uint32_t kLz4FirstTrialAfter = 16, kLz4TrialEvery = 512;  // batches
+constexpr uint32_t kLz4MissesMax = 16;
+// Of a batch, to its size at acceleration 1.
+constexpr double kLz4GrowthMax = 1.09;
 constexpr double kLz4ScarceGrowthMax = 1.235;
 constexpr double kLz4RatioTolerance = 0.05;
-constexpr double kLz4ScarceRatioMax = 0.83;  // above it, a batch may miss kAutoGain and stay uncompressed
+
+double ratioOf(size_t bytes, size_t to) { return static_cast<double>(bytes) / static_cast<double>(to); }
+bool isWorthStoring(size_t plainBytes, size_t bytes) { return bytes <= plainBytes - plainBytes / kAutoGain; }
 
 }  // namespace
 
@@ -36,42 +34,33 @@ void Lz4Speeds::noteResult(uint64_t source, bool hasShrunk) {
   choice.unshrunk = hasShrunk ? 0 : choice.unshrunk + 1;
 }
 
-int Lz4Speeds::choose(uint64_t source, bool isCpuScarce, Bytes plain) {
+int Lz4Speeds::choose(uint64_t source, bool isCpuScarce) {
   Choice& choice = slotOf(source);
   if (choice.source != source) choice = {.source = source};
-  if (choice.isCpuScarce != isCpuScarce) choice = {.source = source, .bytes = choice.bytes, .isCpuScarce = isCpuScarce};
-  if (choice.bytes >= (choice.isSampled ? kLz4SampleEvery : kLz4FirstSampleAfter)) sample(choice, plain);
-  choice.bytes += plain.size();
-  return choice.acceleration;
+  if (std::exchange(choice.isCpuScarce, isCpuScarce) != isCpuScarce)
+    choice.batches = std::min(choice.batches, kLz4FirstTrialAfter);
+  if (choice.batches++ % kLz4TrialEvery == kLz4FirstTrialAfter) choice.step = {.index = kLz4Accelerations.size() - 1};
+  return kLz4Accelerations[choice.step.index];
 }
 
-bool Lz4Speeds::confirm(uint64_t source, size_t plainBytes, size_t compressedBytes) {
+bool Lz4Speeds::isTypical(uint64_t source, size_t plainBytes, size_t quickBytes) {
+  const Step& step = slotOf(source).step;
+  const double ratio = ratioOf(quickBytes, plainBytes);
+  return isWorthStoring(plainBytes, quickBytes) && ratio >= step.lowest * (1 - kLz4RatioTolerance) &&
+         ratio <= step.highest * (1 + kLz4RatioTolerance);
+}
+
+void Lz4Speeds::compare(uint64_t source, size_t plainBytes, size_t quickBytes, size_t standardBytes) {
   Choice& choice = slotOf(source);
-  const double ratio = static_cast<double>(compressedBytes) / static_cast<double>(plainBytes);
-  if (std::abs(ratio / choice.ratio - 1) <= kLz4RatioTolerance) return true;
-  choice.missedBytes += plainBytes;
-  if (choice.missedBytes > kLz4MissedBytesMax) choice.acceleration = 1;
-  return false;
-}
-
-void Lz4Speeds::sample(Choice& choice, Bytes plain) {
-  const int size = static_cast<int>(std::min(plain.size(), kLz4SampleBytesMax));
-  scratch_.resize(static_cast<size_t>(LZ4_compressBound(size)));
-  auto ratioAt = [&](int acceleration) {
-    const int compressed =
-        LZ4_compress_fast(reinterpret_cast<const char*>(plain.data()), reinterpret_cast<char*>(scratch_.data()), size,
-                          static_cast<int>(scratch_.size()), acceleration);
-    return static_cast<double>(compressed) / size;
-  };
-  choice = {.source = choice.source, .unshrunk = choice.unshrunk, .isSampled = true, .isCpuScarce = choice.isCpuScarce};
-  const double best = ratioAt(1);
-  double worst = best * kLz4GrowthMax;
-  if (choice.isCpuScarce) worst = std::max(worst, std::min(best * kLz4ScarceGrowthMax, kLz4ScarceRatioMax));
-  for (int acceleration : kLz4Accelerations) {
-    choice.ratio = ratioAt(acceleration);
-    if (choice.ratio > worst) continue;
-    choice.acceleration = acceleration;
-    return;
+  Step& step = choice.step;
+  const bool isFirst = step.highest == 0;
+  const double growthMax = isFirst && choice.isCpuScarce ? kLz4ScarceGrowthMax : kLz4GrowthMax;
+  if (isWorthStoring(plainBytes, quickBytes) && ratioOf(quickBytes, standardBytes) <= growthMax) {
+    const double ratio = ratioOf(quickBytes, plainBytes);
+    step.lowest = isFirst ? ratio : std::min(step.lowest, ratio);
+    step.highest = std::max(step.highest, ratio);
+  } else if (isFirst || ++step.misses > kLz4MissesMax) {
+    step = {.index = step.index - 1};
   }
 }
 

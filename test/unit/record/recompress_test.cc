@@ -224,3 +224,34 @@ TEST_CASE("auto: accelerated lz4 stays within a tenth of the default's size, als
   }
   CHECK(larger > 50);
 }
+
+TEST_CASE("auto: batches of any size are accelerated, stay within a tenth, and shrink enough if they can") {
+  Prng random(15);
+  Buffer events;
+  while (events.size() < 1_MiB) {
+    fmt::format_to(std::back_inserter(events), R"({{"order":{},"shop":"{:x}","cents":{},"paid":true}})", random.next(),
+                   random.below(2000) * 2'147'483, random.below(100'000));
+  }
+  for (const bool isCpuScarce : {false, true}) {
+    CAPTURE(isCpuScarce);
+    Workspace workspace;
+    size_t quickBytes = 0, standardBytes = 0, accelerated = 0;
+    for (int i = 0; i < 2000; ++i) {
+      const size_t size = 1024 + random.below(15'000);
+      const Bytes piece = Bytes(events).subspan(random.below(events.size() - size), size);
+      Buffer plain(piece.begin(), piece.end()), quick, standard;
+      if (i % 100 == 99)  // hardly worth compressing
+        for (size_t at = 0; at < size * 2 / 3; ++at) plain[at] = static_cast<uint8_t>(random.next());
+      workspace.compressor.compressLz4Quickly(7, isCpuScarce, plain, quick);
+      workspace.compressor.compress(Codec::lz4, {}, plain, standard);
+      const size_t storedMax = size - size / kAutoGain;
+      REQUIRE_FALSE(quick.empty());
+      REQUIRE((quick.size() <= storedMax || standard.size() > storedMax));
+      quickBytes += quick.size();
+      standardBytes += standard.size();
+      accelerated += quick != standard;
+    }
+    CHECK(quickBytes * 10 <= standardBytes * 11);
+    CHECK(accelerated > 1600);
+  }
+}
