@@ -18,7 +18,7 @@ namespace {
 constexpr size_t kMappedFrom = 2 << 20;
 
 void* allocateMemory(size_t capacity) {
-  const size_t bytes = sizeof(PooledBuffer) + capacity;
+  const size_t bytes = kIoBufferSkew + capacity;
   void* memory = capacity < kMappedFrom
                      ? std::malloc(bytes)
                      : ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -30,7 +30,7 @@ void freeMemory(void* memory, size_t capacity) {
   if (capacity < kMappedFrom)
     std::free(memory);
   else
-    ::munmap(memory, sizeof(PooledBuffer) + capacity);
+    ::munmap(memory, kIoBufferSkew + capacity);
 }
 
 }  // namespace

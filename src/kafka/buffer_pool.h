@@ -25,6 +25,7 @@
 #include "base/bytes.h"
 #include "runtime/budget.h"
 #include "runtime/file.h"
+#include "runtime/io_buffer.h"
 
 namespace mq::kafka {
 
@@ -73,8 +74,9 @@ struct PooledBuffer {
   uint32_t references;
   uint32_t capacity;
   Loan loan;
-  uint8_t* data() { return reinterpret_cast<uint8_t*>(this + 1); }
+  uint8_t* data() { return reinterpret_cast<uint8_t*>(this) + kIoBufferSkew; }
 };
+static_assert(sizeof(PooledBuffer) <= kIoBufferSkew);
 }  // namespace detail
 
 // A counted reference to a buffer. The count is plain: it never leaves its shard.

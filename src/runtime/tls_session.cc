@@ -56,21 +56,6 @@ std::string_view meaningOfAlert(int alert) {
 
 }  // namespace
 
-void Ciphertext::reserve(size_t capacity) {
-  if (capacity <= capacity_) return;
-  auto larger = std::make_unique_for_overwrite<uint8_t[]>(capacity);
-  std::copy_n(data_.get(), size_, larger.get());
-  data_ = std::move(larger);
-  capacity_ = capacity;
-}
-
-void Ciphertext::append(Bytes more) {
-  if (more.empty()) return;
-  if (size_ + more.size() > capacity_) reserve(std::max(size_ + more.size(), 2 * capacity_));
-  std::memcpy(data_.get() + size_, more.data(), more.size());
-  size_ += more.size();
-}
-
 // What OpenSSL calls: a BIO over the session's buffers, and the check of each certificate.
 struct TlsCallbacks {
   static TlsSession& sessionOf(BIO* bio) { return *static_cast<TlsSession*>(BIO_get_data(bio)); }
@@ -89,7 +74,7 @@ struct TlsCallbacks {
   }
 
   static int write(BIO* bio, const char* data, size_t size, size_t* count) {
-    sessionOf(bio).output_.append({reinterpret_cast<const uint8_t*>(data), size});
+    std::memcpy(sessionOf(bio).output_.extend(size).data(), data, size);
     *count = size;
     return 1;
   }
@@ -134,24 +119,19 @@ MutableBytes TlsSession::inputSpace(size_t plaintextBytes) {
   MQ_CHECK(input_.empty());
   const size_t records = std::min(plaintextBytes, kInputBytesMax) / kTlsRecordBytes + 1;
   const size_t bytes = std::min(records * (kTlsRecordBytes + kRecordOverheadBytes), kInputBytesMax);
-  if (spaceBytes_ < bytes) {
-    space_ = std::make_unique_for_overwrite<uint8_t[]>(bytes);
-    spaceBytes_ = bytes;
-  }
-  return {space_.get(), bytes};
+  space_.clear();
+  space_.reserve(bytes);
+  return space_.extend(bytes);
 }
 
 MutableBytes TlsSession::idleInputSpace() {
-  MQ_CHECK(input_.empty());
-  spaceBytes_ = 1024;
-  space_ = std::make_unique_for_overwrite<uint8_t[]>(spaceBytes_);
-  return {space_.get(), spaceBytes_};
+  freeInputSpace();
+  return space_.extend(1024);
 }
 
 void TlsSession::freeInputSpace() {
   MQ_CHECK(input_.empty());
-  space_.reset();
-  spaceBytes_ = 0;
+  space_ = {};
 }
 
 void TlsSession::received(Bytes ciphertext) {

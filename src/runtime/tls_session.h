@@ -8,6 +8,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "runtime/io_buffer.h"
 #include "runtime/tls_context.h"
 
 struct ssl_st;
@@ -16,19 +17,6 @@ namespace mq {
 
 inline constexpr uint8_t kTlsFirstByte = 0x16;  // of every TLS connection
 inline constexpr size_t kTlsRecordBytes = 16384;
-
-// Bytes in a buffer that is not zeroed first.
-class Ciphertext {
- public:
-  Bytes bytes() const { return {data_.get(), size_}; }
-  void reserve(size_t capacity);
-  void append(Bytes more);
-
- private:
-  std::unique_ptr<uint8_t[]> data_;
-  size_t size_ = 0;
-  size_t capacity_ = 0;
-};
 
 class TlsSession {
  public:
@@ -59,7 +47,7 @@ class TlsSession {
   void close();  // queues the notice that this side sends no more
 
   // What must be sent next, also after a failure: it tells the other side why. An empty result means nothing.
-  Ciphertext takeOutput() { return std::exchange(output_, {}); }
+  IoBuffer takeOutput() { return std::exchange(output_, {}); }
 
   bool isClosed() const { return isClosed_; }  // by the other side
   const TlsPeer* peer() const { return peer_.chain.empty() ? nullptr : &peer_; }
@@ -77,10 +65,9 @@ class TlsSession {
   Options options_;
   ssl_st* ssl_ = nullptr;  // made by the first handshake()
   Bytes input_;            // received, and not yet taken by OpenSSL
-  std::unique_ptr<uint8_t[]> space_;
-  size_t spaceBytes_ = 0;
+  IoBuffer space_;
   size_t bytesWithoutData_ = 0;  // received after the last plaintext
-  Ciphertext output_;
+  IoBuffer output_;
   TlsPeer peer_;
   std::string refusal_;  // why the other side's certificate was refused
   std::optional<Failure> failure_;

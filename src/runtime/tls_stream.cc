@@ -123,14 +123,14 @@ class TlsStream final : public Stream {
         });
   }
 
-  Ciphertext encrypt(std::span<const Bytes> pieces) {
+  IoBuffer encrypt(std::span<const Bytes> pieces) {
     if (Result<void> written = session_->write(pieces); !written)
       throw tlsError(kj::Exception::Type::DISCONNECTED, written.failure().message);
     return session_->takeOutput();
   }
 
   // A write that is cancelled or fails leaves isWriting_ set, because it may have sent half a record.
-  Co<void> send(Ciphertext ciphertext) {
+  Co<void> send(IoBuffer ciphertext) {
     isWriting_ = true;
     co_await inner_->write(ciphertext.bytes().data(), ciphertext.bytes().size());
     isWriting_ = false;
@@ -153,11 +153,14 @@ class TlsStream final : public Stream {
     }
   }
 
-  Ciphertext encryptRange(const File& file, uint64_t offset, size_t length) {
-    const auto plaintext = std::make_unique_for_overwrite<uint8_t[]>(length);
-    const size_t count = file.read(offset, {plaintext.get(), length});
-    KJ_REQUIRE(count == length, "a file is shorter than the range to send", file.path().c_str(), offset, length);
-    return encrypt(std::array{Bytes(plaintext.get(), length)});
+  IoBuffer encryptRange(const File& file, uint64_t offset, size_t length) {
+    const size_t onDisk = file.frontOf(offset, length).onDisk;
+    IoBuffer copied;
+    const size_t count = onDisk > 0 ? file.read(offset, copied.extend(onDisk)) : 0;
+    const Bytes inMemory = file.frontOf(offset + onDisk, length - onDisk).inMemory;
+    KJ_REQUIRE(count + inMemory.size() == length, "a file is shorter than the range to send", file.path().c_str(),
+               offset, length);
+    return encrypt(std::array{copied.bytes(), inMemory});
   }
 
   Co<void> writeFile(const File& file, uint64_t offset, uint64_t length) {
@@ -169,7 +172,7 @@ class TlsStream final : public Stream {
   void sendCloseNotice() {
     if (std::exchange(isWriting_, true) || isInnerClosed_) return;
     session_->close();
-    const Ciphertext notice = session_->takeOutput();
+    const IoBuffer notice = session_->takeOutput();
     if (notice.bytes().empty()) return;
     (void)kj::runCatchingExceptions([&] { (void)inner_->write(notice.bytes().data(), notice.bytes().size()); });
   }
@@ -184,7 +187,7 @@ class TlsStream final : public Stream {
 };
 
 // Closing a socket that has unread bytes resets the connection, and the other side may then never read the alert.
-Co<void> deliverAlert(Stream& stream, Ciphertext alert) {
+Co<void> deliverAlert(Stream& stream, IoBuffer alert) {
   co_await stream.write(alert.bytes().data(), alert.bytes().size());
   stream.shutdownWrite();
   std::array<uint8_t, 4096> unread{};
@@ -216,7 +219,7 @@ Co<kj::Own<Stream>> shakeHands(Shard& shard, Pool pool, kj::Own<Stream> stream, 
       return alive != nullptr ? alive->handshake() : Result<bool>(false);
     };
     const Result<bool> outcome = co_await shard.run(pool, std::move(step));
-    Ciphertext output = session->takeOutput();
+    IoBuffer output = session->takeOutput();
     if (!outcome) {
       if (!output.bytes().empty()) {
         kj::Promise<void> delivered = deliverAlert(*stream, std::move(output));

@@ -18,7 +18,7 @@ std::string leafTitle(const ContextRef& context) { return quoteShort(context->ch
 
 // Gives `to` what `from` has to send.
 Result<void> passHandshake(TlsSession& from, TlsSession& to) {
-  const Ciphertext output = from.takeOutput();
+  const IoBuffer output = from.takeOutput();
   Bytes left = output.bytes();
   for (Result<bool> done = to.handshake();; done = to.handshake()) {
     if (!done) return done.failure();
