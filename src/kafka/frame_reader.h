@@ -29,7 +29,7 @@ struct Frame {
 
 class FrameReader {
  public:
-  static constexpr size_t kSmallBytes = 1024;
+  static constexpr size_t kSmallBytes = 2048;  // a request with one record of 1 KiB needs only one recv
 
   struct Limits {
     size_t frameBytesMax = 100 << 20;

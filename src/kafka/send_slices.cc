@@ -3,62 +3,76 @@
 #include <kj/debug.h>
 
 #include "kafka/plain_batches.h"
+#include "runtime/io_buffer.h"
 
 namespace mq::kafka {
 namespace {
 
 constexpr size_t kCopiedSliceBytesMax = 32 << 10;  // less is cheaper to read and write with the head than to sendfile
 
-void appendSlice(const FileSlice& slice, Buffer& into) {
-  if (slice.plain) {
-    for (const Bytes piece : slice.plain->pieces) into.insert(into.end(), piece.begin(), piece.end());
-    return;
-  }
-  into.resize(into.size() + slice.length);
-  const size_t read = slice.file->read(slice.position, MutableBytes(into).last(slice.length));
-  KJ_REQUIRE(read == slice.length, "a log file is shorter than its index says", slice.file->path().c_str(),
-             slice.position, slice.length, read);
+// The rest of the slice is in memory.
+size_t bytesOnDisk(const FileSlice& slice) {
+  return slice.plain ? 0 : slice.file->frontOf(slice.position, slice.length).onDisk;
+}
+
+void requireLength(const FileSlice& slice, size_t found, size_t wanted) {
+  KJ_REQUIRE(found == wanted, "a log file is shorter than its index says", slice.file->path().c_str(), slice.position,
+             slice.length, found);
 }
 
 }  // namespace
 
 Co<void> sendWithSlices(Stream& stream, BufferPool& pool, Response& response) {
-  size_t smallBytes = response.bytes.size();
+  std::vector<FileSlice>& slices = response.slices;
+  size_t smallBytes = 0;
   bool hasLarge = false;
-  for (const FileSlice& slice : response.slices) {
-    hasLarge |= slice.length > kCopiedSliceBytesMax;
-    if (slice.length <= kCopiedSliceBytesMax) smallBytes += slice.length;
+  for (const FileSlice& slice : slices) {
+    const size_t onDisk = bytesOnDisk(slice);
+    hasLarge |= onDisk > kCopiedSliceBytesMax;
+    if (onDisk <= kCopiedSliceBytesMax) smallBytes += onDisk;
   }
-  const size_t gatheredMax = std::min(smallBytes, pool.spent() ? kCopiedSliceBytesMax : kGatherBytesMax);
-  pool.count(gatheredMax);
-  KJ_DEFER(pool.uncount(gatheredMax));
-  Buffer gathered;
-  gathered.reserve(gatheredMax);
-  if (hasLarge) stream.cork(true);
-  size_t from = 0;
-  const auto gatherHeadUpTo = [&](size_t end) {
-    gathered.insert(gathered.end(), response.bytes.data() + from, response.bytes.data() + end);
-    from = end;
+  const size_t copiedMax = std::min(smallBytes, pool.spent() ? kCopiedSliceBytesMax : kGatherBytesMax);
+  pool.count(copiedMax);
+  KJ_DEFER(pool.uncount(copiedMax));
+  IoBuffer copied;
+  if (copiedMax > 0) copied.reserve(copiedMax);
+  std::vector<kj::ArrayPtr<const kj::byte>> pieces;
+  pieces.reserve(2 * slices.size() + 1);
+  const auto add = [&](Bytes piece) {
+    if (!piece.empty()) pieces.emplace_back(piece.data(), piece.size());
   };
-  for (size_t i = 0; i < response.slices.size(); ++i) {
-    gatherHeadUpTo(response.splices[i].at);
-    FileSlice& slice = response.slices[i];
-    const bool isSmall = slice.length <= kCopiedSliceBytesMax;
-    if (!isSmall || gathered.size() + slice.length > gatheredMax) {
-      std::vector<kj::ArrayPtr<const kj::byte>> pieces{kj::arrayPtr(gathered.data(), gathered.size())};
-      if (!isSmall && slice.plain)
-        for (const Bytes piece : slice.plain->pieces) pieces.emplace_back(piece.data(), piece.size());
-      co_await stream.write(kj::arrayPtr(pieces.data(), pieces.size()));
-      gathered.clear();
+  if (hasLarge) stream.cork(true);
+  size_t headSent = 0, slicesSent = 0;
+  for (size_t i = 0; i < slices.size(); ++i) {
+    const size_t from = std::exchange(headSent, response.splices[i].at);
+    add(Bytes(response.bytes).subspan(from, headSent - from));
+    FileSlice& slice = slices[i];
+    if (slice.plain) {
+      std::ranges::for_each(slice.plain->pieces, add);
+      continue;
     }
-    if (isSmall)
-      appendSlice(slice, gathered);
-    else if (!slice.plain)
-      co_await stream.sendFile(*slice.file, slice.position, slice.length);
-    slice.file.reset();
+    const size_t onDisk = bytesOnDisk(slice);
+    const bool isLarge = onDisk > kCopiedSliceBytesMax;
+    if (isLarge || copied.bytes().size() + onDisk > copiedMax) {
+      co_await stream.write(kj::arrayPtr(pieces.data(), pieces.size()));
+      pieces.clear();
+      copied.clear();
+      while (slicesSent < i) slices[slicesSent++].file.reset();
+    }
+    if (isLarge) {
+      co_await stream.sendFile(*slice.file, slice.position, onDisk);
+    } else if (onDisk > 0) {
+      const MutableBytes into = copied.extend(onDisk);
+      requireLength(slice, slice.file->read(slice.position, into), onDisk);
+      add(into);
+    }
+    const Bytes inMemory = slice.file->frontOf(slice.position + onDisk, slice.length - onDisk).inMemory;
+    requireLength(slice, onDisk + inMemory.size(), slice.length);
+    add(inMemory);
+    if (inMemory.empty()) slice.file.reset();
   }
-  gatherHeadUpTo(response.bytes.size());
-  if (!gathered.empty()) co_await stream.write(gathered.data(), gathered.size());
+  add(Bytes(response.bytes).subspan(headSent));
+  if (!pieces.empty()) co_await stream.write(kj::arrayPtr(pieces.data(), pieces.size()));
   if (hasLarge) stream.cork(false);
 }
 

@@ -6,7 +6,8 @@ namespace mq::kafka {
 
 inline constexpr size_t kGatherBytesMax = 256_KiB;  // written at a time
 
-// Small slices are copied, and leave in one write with the headers around them.
+// Records in memory leave in one write with the headers around them, and so do small ranges of files, which are copied.
+// Larger ranges go by sendfile.
 Co<void> sendWithSlices(Stream& stream, BufferPool& pool, Response& response);
 
 }  // namespace mq::kafka
