@@ -5,6 +5,8 @@ import sys
 import threading
 from fnmatch import fnmatchcase
 
+BY_CHANCE = "By chance:"  # begins the reason of tests that pass in some runs
+
 
 def lines(path: pathlib.Path) -> list[str]:
     return [line for line in path.read_text().splitlines() if line.strip() and not line.startswith("#")]
@@ -40,6 +42,8 @@ class Results:
         reason = next((reason for glob, reason in self.expected.items() if matches(test, glob)), None)
         if reason and outcome == "failed":
             outcome, detail = "known", reason
+        elif reason and outcome == "passed" and reason.startswith(BY_CHANCE):
+            detail = "if it passes in every run, remove it from expected_failures.txt"
         elif reason and outcome == "passed":
             outcome, detail = "FAILED", "it passes; remove it from expected_failures.txt"
         elif outcome not in ("passed", "n/a"):

@@ -11,7 +11,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 
 def totals(outcome, test, required=()):
-    results = Results({"4.4/A.listed": "a reason"})
+    results = Results({"4.4/A.listed": "a reason", "4.4/A.racy": "By chance: a reason"})
     with contextlib.redirect_stdout(io.StringIO()) as output:
         results.add(outcome, test)
         results.require(required)
@@ -23,6 +23,12 @@ class Rules(unittest.TestCase):
         self.assertEqual(totals("failed", "4.4/A.listed#2"), (0, [0, 0, 1]))
         for outcome, test in [("failed", "4.4/A.listedToo"), ("failed", "4.0/A.listed"), ("passed", "4.4/A.listed"), ("broken", "4.4/A.listed")]:
             self.assertEqual(totals(outcome, test), (1, [0, 1, 0]), (outcome, test))
+
+    def test_a_failure_by_chance_may_pass_but_must_run_and_not_crash(self):
+        self.assertEqual(totals("passed", "4.4/A.racy"), (0, [1, 0, 0]))
+        self.assertEqual(totals("failed", "4.4/A.racy"), (0, [0, 0, 1]))
+        self.assertEqual(totals("broken", "4.4/A.racy"), (1, [0, 1, 0]))
+        self.assertEqual(totals("passed", "4.4/A.other", ["4.4/A.racy"]), (1, [1, 1, 0]))
 
     def test_what_did_not_run_has_not_passed(self):
         self.assertEqual(totals("n/a", "4.4/A.other"), (0, [0, 0, 1]))
