@@ -1,13 +1,12 @@
 """Each reader meets a wrong checksum, with the scrubber off. mq remembers the damage, repairs it if it can, and shows it if not."""
 import contextlib
 import itertools
-import pathlib
 import shutil
 import time
 
 from support.api import with_api
 from support.compacted import put
-from support.cold_reads import damage_on_disk
+from support.damage import BAD, GOOD, damage, fetched, holding
 from support.disks import disk_node
 from support.health import assert_reported, by_name, health, with_http
 from support.node import Node
@@ -23,7 +22,6 @@ WITHIN = 60
 SETTINGS = settings(shards=1, log_scrub_bytes_per_second=0, log_cleaner_backoff_ms=100, offsets_topic_num_partitions=1,
                     transaction_state_log_num_partitions=1)
 SMALL = dict(internal_segment_bytes=2000, compression_type="producer", min_cleanable_dirty_ratio=0, retention_ms=-1)
-GOOD, BAD = b"amount=100", b"amount=900"
 AT = 1_700_000_000_000
 
 
@@ -31,20 +29,6 @@ def fill(node, topic, first=0, end=20):
     """Offset 2 has GOOD. Five records fill a segment."""
     for offset in range(first, end):
         send(node, topic, keyed([(b"%d" % offset, (GOOD if offset == 2 else b"%d" % offset).ljust(300, b"."))], AT + offset))
-
-
-def holding(directory, text):
-    return [path for path in pathlib.Path(directory).glob("*.log") if text in path.read_bytes()]
-
-
-def damage(directory):
-    [path] = eventually(lambda: holding(directory, GOOD), WITHIN)
-    damage_on_disk(path, path.read_bytes().index(GOOD), BAD)
-
-
-def fetched(node, topic, offset=0):
-    with Client(node.port, WITHIN) as client:
-        return client.fetch(topic, 0, offset)[2]
 
 
 def has_found(node, topic):

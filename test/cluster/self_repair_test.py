@@ -6,6 +6,7 @@ import pytest
 
 from support import openmetrics
 from support.api import with_api
+from support.balancing import holders, notes, set_all, status
 from support.disks import disk_cluster
 from support.quorum import Quorum
 from support.tiered import DirectoryStore, settings
@@ -15,22 +16,6 @@ from support.wire import eventually
 WITHIN = 90
 QUICK = settings(balance_repair_after_ms=3000, broker_session_timeout_ms=3000, shards=1, offsets_topic_num_partitions=1)
 SEGMENTS = dict(segment_bytes=1 << 20, compression_type="producer")
-
-
-def status(cluster):
-    return json.loads(cluster.mq("cluster", "balance", "--status", "-J").stdout)
-
-
-def notes(cluster):
-    return "\n".join(note["text"] for note in status(cluster)["notes"])
-
-
-def holders(cluster, topic):
-    return {broker for row in cluster.describe(topic).values() for broker in row["replicas"]}
-
-
-def set_all(cluster, *words):
-    cluster.mq("config", "set", "--all-brokers", *words)
 
 
 def fill(cluster, topic, megabytes, partition=0):
