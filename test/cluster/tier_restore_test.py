@@ -220,7 +220,7 @@ def test_the_defaults_of_neither_cluster_delete_records_of_the_other():
             create(old, "archive", **inheriting)
             fill(old, "archive", 0, 300)
             end = wait_tiered(old, "archive")[0]["tieredEnd"]
-            old.mq("config", "set", "log.retention.bytes=999999", "message.max.bytes=77777")
+            old.mq("config", "set", "log.retention.bytes=999999", "message.max.bytes=77777", "balance.mode=off")
         with Node(*store.arguments) as node, Reader(node) as reader:
             create(node, "mine")
             node.mq("config", "set", "message.max.bytes=88888")
@@ -229,6 +229,8 @@ def test_the_defaults_of_neither_cluster_delete_records_of_the_other():
             names = "retention.ms", "retention.bytes", "max.message.bytes"
             assert [setting(node, name, "-t", "archive") for name in names] == ["-1", "999999", "77777"], told
             assert [setting(node, name, "-t", "mine") for name in names] == ["604800000", "-1", "88888"]
+            node.mq("config", "set", "balance.mode=repair")
+            assert setting(node, "balance.mode", "-t", "archive") == "repair"
             assert reader.values("archive", 0, end) == expected(0, end)
 
 

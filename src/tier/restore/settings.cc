@@ -57,6 +57,7 @@ bool hasRestoredRecords(const SettingsSource& source) {
 // cluster may differ from each other.
 Overrides inheritedSettings(const SettingsSource& source, const Overrides& own, const Overrides& defaults) {
   Overrides inherited = source.topic != nullptr ? knownDefaults(source.copy) : Overrides();
+  inherited.erase("balance.mode");  // as an override, the old cluster's pause would stop the topic's repairs for good
   const config::CleanupPolicy cleanup = config::resolveTopic(config::resolveTopic({}, inherited), own).cleanup;
   const bool hasRecords = hasRestoredRecords(source);
   std::erase_if(inherited, [&](const auto& entry) {
