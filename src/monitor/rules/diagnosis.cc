@@ -332,7 +332,7 @@ class Doctor {
         continue;
       Finding& finding =
           add("broker-empty", fmt::format("broker {} has no replicas, and the others have {}", node.id, replicas), {},
-              {"existing partitions do not move to a broker by themselves; see: mq help cluster balance"});
+              {"see whether the controller will move replicas to it: mq cluster balance --status"});
       finding.involves = brokerSubjects({node.id});
       finding.next = "mq broker list";
     }
