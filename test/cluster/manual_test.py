@@ -111,6 +111,50 @@ def test_troubleshooting():
                 Cue("mq doctor"))
 
 
+# One node in the directory `node`, with 1,000 tiered records, and a backup of it.
+TIERED_NODE = """
+    mount -t tmpfs store /mnt
+    start() {
+      mq serve --data-dir $1 --listen $2:9092 --peer-listen $2:9093 --set remote.log.storage.url=file:///mnt/store \\
+        --set remote.log.manager.task.interval.ms=50 --set broker.session.timeout.ms=3000 --set shards=1 >>$1.log 2>&1 &
+      PID=$!
+      until mq broker list -b $2:9092; do sleep 0.1; done
+    }
+    stop() { kill $1; wait $1; }
+    upload() {
+      seq 1000 | mq produce orders
+      until test "$(mq tier status -J | jq .localStart)" = $1; do sleep 0.2; done
+    }
+    start node 127.0.0.1
+    mq topic create orders -c remote.storage.enable=true -c local.retention.ms=500
+    upload 1000; stop $PID; cp -a node backup; start node 127.0.0.1
+    """
+
+
+def test_two_clusters_use_the_same_objects():
+    run_session(steps_in(guide("tiering", "Two clusters use the same objects")),
+                Cue("mq cluster health", before=TIERED_NODE + "upload 2000; start backup 127.0.0.2", code=10, settles=True,
+                    after="stop $PID"))
+
+
+def test_the_metadata_of_a_tiered_topic_was_rolled_back():
+    roll_back = """
+        rm -r node /mnt/store; cp -a backup node; cp -a store /mnt
+        mq cluster recover node --yes; start node 127.0.0.1
+        """
+    conflict = """
+        seq 500 | mq produce orders
+        until [[ $(mq tier status 2>&1) = *rollback* ]]; do sleep 0.3; done
+        mq tier claim --yes"""
+    run_session(steps_in(guide("tiering", "The metadata was rolled back") + guide("tiering", "If the uploads cannot be taken back")),
+                Cue("mq tier status", before=TIERED_NODE + "upload 2000; stop $PID; cp -a /mnt/store ." + roll_back, settles=True),
+                Cue("mq tier status", settles=True, after=has_records("orders", 2000)),
+                Cue("mq tier status", before="stop $PID" + roll_back + conflict, settles=True),
+                Cue("mq tier restore", before="start rescue 127.0.0.2"),
+                Cue("mq tier discard", after=f"{has_records('orders', 1500)}; {has_records('orders', 2000, '-b 127.0.0.2:9092')}"),
+                rewrite=lambda command: command.replace("rescue:", "127.0.0.2:"))
+
+
 def test_the_api():
     run_session(page_steps("api"), Cue("next=", before="mq topic create returns"))
 
