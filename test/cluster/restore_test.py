@@ -8,8 +8,9 @@ import time
 from support.backups import QUICK, assert_has, cold_backup, kill_all, produce, restore
 from support.endings import FAILED_STOP
 from support.health import freeze, frozen
+from support.manual import guide
 from support.quorum import Quorum
-from support.session import PACKAGED_CLUSTER, Cue, has_records, on_packaged_node, page_steps, run_session
+from support.session import PACKAGED_CLUSTER, Cue, has_records, on_packaged_node, run_session, steps_in
 from support.wire import eventually
 
 
@@ -247,11 +248,27 @@ def test_a_restored_sole_voter_does_not_use_a_term_twice():
 
 
 def test_the_commands_of_the_recovery_page():
-    run_session(page_steps("recovery"),
+    run_session(steps_in(guide("recovery").replace(guide("recovery", "Rehearsing"), "")),
                 Cue("systemctl stop", before=PACKAGED_CLUSTER + "mq topic create orders -p 3 -r 3; seq 100 | mq produce orders; NODE=3"),
                 Cue("systemctl stop", before="mq cluster health --wait 60; seq 101 200 | mq produce orders"),
                 Cue("mq cluster health", after=has_records("orders", 200)),
                 Cue("systemctl stop", before="stop 2; stop 3; rm -r n2 n3; NODE=1"),
                 Cue("mq cluster join 2", before="start 2; start 3; mq cluster health --wait 60 || true"),
                 Cue("mq cluster health", after=has_records("orders", 200)),
+                rewrite=on_packaged_node)
+
+
+def test_the_rehearsal_of_the_recovery_page():
+    """The backups are taken one node at a time, and start at other addresses."""
+    back_up = """
+        mq topic create orders -p 1 -r 3; seq 100 | mq produce orders; mq consume orders -g billing -n 40
+        for n in 3 2 1; do stop $n; cp -a n$n backup$n; start $n; mq cluster health --wait 60; done
+        seq 101 200 | mq produce orders
+        for n in 1 2 3; do crash $n; rm -r n$n; mv backup$n n$n; done
+        eval "$(declare -f start | sed s/127.0.0.1/127.0.0.2/g)"; C=${C//127.0.0.1/127.0.0.2}
+        export MQ_BROKERS=127.0.0.2:9092; NODE=1"""
+    run_session(steps_in(guide("recovery", "Rehearsing")),
+                Cue("sudo -u mq mq cluster recover", before=PACKAGED_CLUSTER + back_up),
+                Cue("mq cluster health", before="start 2; start 3"),
+                Cue("mq group lag", settles=True),
                 rewrite=on_packaged_node)
