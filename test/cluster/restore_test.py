@@ -269,6 +269,6 @@ def test_the_rehearsal_of_the_recovery_page():
         export MQ_BROKERS=127.0.0.2:9092; NODE=1"""
     run_session(steps_in(guide("recovery", "Rehearsing")),
                 Cue("sudo -u mq mq cluster recover", before=PACKAGED_CLUSTER + back_up),
-                Cue("mq cluster health", before="start 2; start 3"),
+                Cue("mq cluster health", before="start 2; start 3", settles=True),
                 Cue("mq group lag", settles=True),
                 rewrite=on_packaged_node)
