@@ -2,15 +2,34 @@
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <nlohmann/json.hpp>
+#include <set>
 
+#include "measure.h"
 #include "modes.h"
 
+namespace loadgen = mq::loadgen;
+
+namespace {
+
+struct Mode {
+  loadgen::Figures (*run)(const loadgen::Options&);
+  std::set<std::string> options;  // the optional ones that it uses
+};
+
+}  // namespace
+
 int main(int argc, char** argv) {
-  namespace loadgen = mq::loadgen;
-  const std::map<std::string, loadgen::Figures (*)(const loadgen::Options&)> modes{
-      {"produce", loadgen::produce},   {"consume", loadgen::consume},       {"latency", loadgen::latency},
-      {"failover", loadgen::failover}, {"rawproduce", loadgen::rawProduce}, {"rawconsume", loadgen::rawConsume},
-      {"discard", loadgen::discard}};
+  const std::map<std::string, Mode> modes{
+      {"produce", {loadgen::produce, {"-X", "--seconds", "--max-mb", "--size", "--random", "--acks", "--compression"}}},
+      {"consume", {loadgen::consume, {"-X", "--seconds", "--consumers", "--group"}}},
+      {"latency",
+       {loadgen::latency, {"-X", "--seconds", "--size", "--random", "--acks", "--rate", "--linger-ms", "--warmup"}}},
+      {"failover", {loadgen::failover, {"-X", "--seconds", "--size", "--random", "--rate", "--kill-after", "--pids"}}},
+      {"rawproduce",
+       {loadgen::rawProduce,
+        {"--seconds", "--max-mb", "--size", "--random", "--acks", "--compression", "--batch-size", "--connections"}}},
+      {"rawconsume", {loadgen::rawConsume, {"--seconds", "--size", "--consumers", "--software"}}},
+      {"discard", {loadgen::discard, {"--sync-file"}}}};
   std::string mode;
   loadgen::Options options;
   CLI::App app("Load for any broker that speaks Kafka's protocol. Prints its figures as one line of JSON.");
@@ -41,8 +60,12 @@ int main(int argc, char** argv) {
   app.add_option("--sync-file", options.syncFile,
                  "discard: overwrite this file with the requests, and sync before responding");
   CLI11_PARSE(app, argc, argv);
+  for (const CLI::Option* given : app.parse_order()) {
+    if (!given->get_required() && !modes.at(mode).options.contains(given->get_name()))
+      loadgen::fail(mode + " does not use " + given->get_name());
+  }
 
-  loadgen::Figures figures = modes.at(mode)(options);
+  loadgen::Figures figures = modes.at(mode).run(options);
   std::puts(nlohmann::json(figures).dump().c_str());
   if (figures["errors"] == 0) return 0;
   std::fprintf(stderr, "loadgen: %.0f records or requests failed or are missing\n", figures["errors"]);
