@@ -106,6 +106,8 @@ def misbehave(cluster: brokers.Cluster, name: str, scale: int, seconds: int) -> 
 
 
 def measure(target: brokers.Target, name: str, scale: int, seconds: int) -> str:
+    if "tls" in target.settings:
+        raise brokers.BenchError("the culprits choose TLS themselves; remove tls from --targets")
     with contextlib.ExitStack() as stack:
         leave = stack.enter_context(memory_limit()) if target.kind == "mq" else None
         cluster = stack.enter_context(brokers.KINDS[target.kind](target.settings | {"tls": str(name == "tls").lower()}, 1, None))

@@ -43,6 +43,8 @@ def main():
             rows += [(work, "mq", f"{MQ} consume full -e {flag}", None), (work, "kcat", f"kcat -C -t full -e {flag}", None),
                      (work, "kcat, tuned", f"kcat -C -t full -e {flag} {tuned}", None)]
         rows = [row for row in rows if row[0].startswith(options.only)]
+        if not rows:
+            parser.error(f"no work begins with '{options.only}'")
         results = {}
         for _ in range(options.rounds):
             for work, tool, command, source in rows:

@@ -3,6 +3,7 @@ import abc
 import dataclasses
 import functools
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -11,7 +12,7 @@ from collections.abc import Callable
 
 from support.certificates import Authority
 from support.node import MQ, ROOT, free_port
-from support.wire import read_metadata
+from support.wire import Raw, read_metadata
 
 LOADGEN = ROOT / "build/perf/kafka/loadgen/loadgen"
 # Both brokers get these: groups start at once, and a deleted topic frees its disk space soon.
@@ -50,6 +51,9 @@ class Cluster(abc.ABC):
 
     def __init__(self, settings: dict[str, str], nodes: int, parent: str | None) -> None:
         self.settings = dict(settings)
+        self.tls = self.settings.pop("tls", "false")
+        if self.tls not in ("true", "clients", "false"):
+            raise BenchError(f"tls must be true, clients or false, not '{self.tls}'")
         self.ports = {node: free_port() for node in range(1, nodes + 1)}
         self.peer_ports = {node: free_port() for node in self.ports}
         self.brokers = ",".join(f"127.0.0.1:{port}" for port in self.ports.values())
@@ -57,8 +61,7 @@ class Cluster(abc.ABC):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="mq-bench-", dir=parent))
         self.data = {node: self.directory / f"data{node}" for node in self.ports}
         self.processes: list[subprocess.Popen[bytes]] = []
-        self.tls = self.settings.pop("tls", "")
-        self.tls_ports = {node: free_port() for node in self.ports} if self.tls in ("true", "clients") else {}
+        self.tls_ports = {node: free_port() for node in self.ports} if self.tls != "false" else {}
         self.load_flags = ["--brokers", self.brokers]
         if self.tls_ports:
             authority = Authority(self.directory)
@@ -70,6 +73,10 @@ class Cluster(abc.ABC):
     def prepare(self, node: int) -> list[str]:
         """Writes what the node needs on disk, and returns its command line."""
 
+    @abc.abstractmethod
+    def ignored_settings(self) -> list[str]:
+        """Those of `settings` that the running nodes have accepted, but do not use."""
+
     @property
     def pids(self) -> list[int]:
         return [process.pid for process in self.processes]
@@ -79,10 +86,12 @@ class Cluster(abc.ABC):
             self.processes.append(subprocess.Popen(self.prepare(node), stdin=subprocess.DEVNULL, stdout=log, stderr=log))
 
     def start(self) -> None:
-        """Returns once every node lists all brokers."""
+        """Returns once every node lists all brokers. Fails if a setting has no effect."""
         for node in self.ports:
             self.launch(node)
         self.wait("the brokers to start", lambda: all(len(read_metadata(port, [])[0]) == len(self.ports) for port in self.ports.values()))
+        if self.settings and (ignored := self.ignored_settings()):
+            raise BenchError(f"the broker ignores {', '.join(ignored)}")
 
     def wait(self, what: str, condition: Callable[[], bool]) -> None:
         deadline = time.monotonic() + 180
@@ -130,6 +139,11 @@ class Mq(Cluster):
                 "--listen", f"127.0.0.1:{self.ports[node]}", "--peer-listen", f"127.0.0.1:{self.peer_ports[node]}",
                 "--controllers", self.controllers, *settings]
 
+    def ignored_settings(self) -> list[str]:
+        """mq refuses to start with an unknown setting. It accepts some of Kafka's with a warning."""
+        warnings = re.findall("have no effect in mq.*", (self.directory / "1.log").read_text(errors="replace"))
+        return [name for name in re.findall(r"[\w.]+", " ".join(warnings)) if name in self.settings]
+
 
 class Limit(Cluster):
     """One node that keeps nothing, and serves only producers. With sync=true, it writes and syncs each request before it responds."""
@@ -137,6 +151,9 @@ class Limit(Cluster):
     def prepare(self, node: int) -> list[str]:
         sync = ["--sync-file", str(self.data[node])] if self.settings.get("sync") == "true" else []
         return [str(LOADGEN), "discard", "--brokers", self.brokers, "--topic", "any", *sync]
+
+    def ignored_settings(self) -> list[str]:
+        return [f"{name}={value}" for name, value in self.settings.items() if name != "sync" or value not in ("true", "false")]
 
 
 def fetch_jars(pom: str, jars: pathlib.Path) -> pathlib.Path:
@@ -198,6 +215,13 @@ class Kafka(Cluster):
             if formatted.returncode != 0:
                 raise BenchError(f"Kafka could not format {data}:\n{formatted.stdout}{formatted.stderr}")
         return ["java", *self.JVM, *classes, "kafka.Kafka", str(file)]
+
+    def ignored_settings(self) -> list[str]:
+        """Kafka starts with any setting, and describes an unknown one without a type."""
+        broker = dict(resourceType=4, resourceName="1", configurationKeys=list(self.settings))
+        with Raw(self.ports[1], 60) as client:
+            configs = client.call("DescribeConfigs", 3, resources=[broker]).results[0].configs
+        return sorted(self.settings.keys() - {config.name for config in configs if config.configType})
 
 
 KINDS: dict[str, Callable[[dict[str, str], int, str | None], Cluster]] = {"mq": Mq, "kafka": Kafka, "limit": Limit}
