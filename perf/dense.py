@@ -89,7 +89,7 @@ def new_replica(bench: Bench) -> Figures:
         bench.restart_cold(name)
         bench.volumes[-1].scale_caps(1000)
         seconds = replace_node(bench, name)
-    return {"mb_s": 1000 * 1.048576 / seconds / (len(bench.volumes) - 1), "seconds": seconds}
+    return {"mb_s": 1000 / seconds / (len(bench.volumes) - 1), "seconds": seconds}
 
 
 @contextlib.contextmanager
