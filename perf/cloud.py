@@ -51,6 +51,7 @@ from collections.abc import Callable
 from dense import DENSE_LOADS
 from disk_bench import Bench
 from kafka import java_tools
+from support.bench import stored
 from support.bench.brokers import BenchError, Target, kafka_jars
 from support.bench.formatting import number
 from support.bench.load import Figures
@@ -80,12 +81,16 @@ def late_reader(bench: Bench) -> Figures:
 
 
 def java_lz4(bench: Bench) -> Figures:
+    java_tools.known_properties(True)  # starts a JVM, which the measurement must not include
     with bench.topic(100) as topic:
         began = time.monotonic()
-        sent = java_tools.produce(bench.cluster, topic, round(bench.seconds * 100_000), -1, codec="lz4")["bytes"]
-        for volume in bench.volumes:
-            volume.sync()
-        return {"mb_s": sent / 1e6 / (time.monotonic() - began)}
+        with bench.dropping_caps():
+            sent = java_tools.produce(bench.cluster, topic, round(bench.seconds * 100_000), -1, codec="lz4")["bytes"]
+            for volume in bench.volumes:
+                volume.sync()
+            seconds = time.monotonic() - began
+        stored.check_codec(bench.cluster, topic, "lz4")
+        return {"mb_s": sent / 1e6 / seconds}
 
 
 LOADS: dict[str, Callable[[Bench], Figures]] = {
@@ -135,6 +140,8 @@ def main() -> int:
     loads = {name: load for name, load in (LOADS | (DENSE_LOADS if given.only else {})).items() if re.search(given.only, name)}
     if not loads:
         raise BenchError(f"no load matches '{given.only}'; --help names them")
+    if given.drop_to < 1 and (steady := loads.keys() & DENSE_LOADS.keys() - {"spread", "beside", "everything"}):
+        raise BenchError(f"--drop-to does not apply to {', '.join(sorted(steady))}")
     targets = [Target.parse(text) for text in given.targets.split(",")]
     if any("tls" in target.settings for target in targets):
         raise BenchError("these loads do not speak TLS; remove tls from --targets")

@@ -106,17 +106,23 @@ class Bench:
         for volume in self.volumes:
             volume.scale_caps(share)
 
-    def measure(self, topic: str, arguments: str) -> Figures:
+    @contextlib.contextmanager
+    def dropping_caps(self) -> Iterator[None]:
+        """Applies --drop-to halfway through a load."""
         drop = threading.Timer(self.seconds / 2, self.scale_caps, [self.drop_to])
-        before, began = self.volumes[0].traffic(), time.monotonic()
         drop.start()
         try:
-            load = self.run(topic, arguments)
-            after, seconds = self.volumes[0].traffic(), time.monotonic() - began
+            yield
         finally:
             drop.cancel()
             drop.join()
             self.scale_caps(1)
+
+    def measure(self, topic: str, arguments: str) -> Figures:
+        before, began = self.volumes[0].traffic(), time.monotonic()
+        with self.dropping_caps():
+            load = self.run(topic, arguments)
+            after, seconds = self.volumes[0].traffic(), time.monotonic() - began
         if not load["bytes"]:
             raise BenchError("the load moved no data")
         latencies = {f"{name}_ms": load[key] / 1000 for name in ("p50", "p99", "max") if (key := f"e2e_{name}_us") in load}

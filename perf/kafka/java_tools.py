@@ -1,4 +1,5 @@
 """Runs Kafka's own benchmark programs, with the Java clients at their defaults."""
+import functools
 import json
 import pathlib
 import random
@@ -14,13 +15,38 @@ from support.records import Client, string as kafka_string
 RECORD_BYTES = 1024
 
 
+def java(class_name: str) -> list[str]:
+    return ["java", "-Xmx512m", "--enable-native-access=ALL-UNNAMED", "-cp", f"{kafka_jars()}/*", f"org.apache.kafka.{class_name}"]
+
+
+@functools.cache
+def known_properties(is_producer: bool) -> set[str]:
+    """The configuration class of a client prints its reference as HTML."""
+    config = "clients.producer.ProducerConfig" if is_producer else "clients.consumer.ConsumerConfig"
+    return set(re.findall(r'id="\w+configs_([^"]+)"', subprocess.check_output(java(config), text=True)))
+
+
+def check_properties(arguments: str, is_producer: bool) -> None:
+    """Fails if a NAME=VALUE after --command-property is unknown to the client, which would only log it."""
+    names = re.findall(r"([\w.]+)=", arguments.partition("--command-property")[2].replace("--command-property", ""))
+    if unknown := [name for name in names if name not in known_properties(is_producer)]:
+        raise BenchError(f"Java's {'producer' if is_producer else 'consumer'} has no property {', '.join(unknown)}")
+
+
+def command(tool: str, brokers: str, *arguments: str) -> list[str]:
+    check_properties(" ".join(arguments), "Producer" in tool)
+    return [*java(f"tools.{tool}"), "--bootstrap-server", brokers, *arguments]
+
+
 def last_line(cluster: Cluster, tool: str, arguments: str, *more: str) -> str:
-    command = ["java", "-Xmx512m", "-cp", f"{kafka_jars()}/*", f"org.apache.kafka.tools.{tool}", "--bootstrap-server", cluster.brokers]
+    if cluster.tls_ports:
+        raise BenchError("Java's tools run without TLS here; choose librdkafka's scenarios with --only")
     try:
-        done = subprocess.run([*command, *arguments.split(), *more], capture_output=True, text=True, timeout=600)
+        done = subprocess.run(command(tool, cluster.brokers, *arguments.split(), *more), capture_output=True, text=True, timeout=600)
     except subprocess.TimeoutExpired as error:
         raise BenchError(f"{tool} did not end within 10 minutes") from error
-    if done.returncode != 0 or not done.stdout.strip() or "Exiting before consuming" in done.stdout:
+    lost_records = tool == "ProducerPerformance" and "Exception" in done.stderr  # it still ends with 0
+    if done.returncode != 0 or not done.stdout.strip() or "Exiting before consuming" in done.stdout or lost_records:
         raise BenchError(f"{tool} failed: {(done.stdout + done.stderr)[-400:]}")
     return done.stdout.strip().splitlines()[-1]
 

@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable
 
 import java_tools
-from support.bench import load, topics
+from support.bench import load, stored, topics
 from support.bench.brokers import BenchError, Cluster, Kafka
 from support.bench.load import Figures
 
@@ -57,16 +57,21 @@ def warm_up(run: Run) -> None:
     run.filled_topic = topics.create(run.cluster)
     time.sleep(1)
     load.run(run.cluster, run.filled_topic, f"rawproduce --max-mb {run.sizes.fill_mb} --seconds 60")
+    stored.check_codec(run.cluster, run.filled_topic, "none")
     with topics.temporary(run.cluster) as topic:
         load.run(run.cluster, topic, f"produce --seconds 3 --max-mb {min(400, run.sizes.fill_mb)}")
         load.run(run.cluster, topic, "consume --seconds 60")
         load.run(run.cluster, topic, "latency --rate 2000 --seconds 3 --warmup 1")
 
 
-def produce(name: str, arguments: str, partitions: int = 6, settings: dict[str, str] | None = None) -> Scenario:
+def produce(name: str, arguments: str, partitions: int = 6, settings: dict[str, str] | None = None, codec: str = "none") -> Scenario:
+    sent = stored.MQ_LZ4 if codec == "lz4" and arguments.startswith("raw") else codec  # mq's library builds the raw batches
+
     def measure(run: Run) -> Figures:
         with topics.temporary(run.cluster, partitions, settings) as topic:
-            return load.measure(run.cluster, topic, f"{arguments} --seconds {run.sizes.seconds} --max-mb {run.sizes.max_mb}")
+            figures = load.measure(run.cluster, topic, f"{arguments} --compression {codec} --seconds {run.sizes.seconds} --max-mb {run.sizes.max_mb}")
+            stored.check_codec(run.cluster, topic, sent, settings)
+            return figures
 
     return Scenario(name, THROUGHPUT, measure)
 
@@ -87,7 +92,10 @@ def java_produce(name: str, partitions: int, records: int, rate: int, is_random:
                  settings: dict[str, str] | None = None) -> Scenario:
     def measure(run: Run) -> Figures:
         with topics.temporary(run.cluster, partitions, settings) as topic:
-            return load.measure_work(run.cluster, lambda: java_tools.produce(run.cluster, topic, records, rate, is_random))
+            figures = load.measure_work(run.cluster, lambda: java_tools.produce(run.cluster, topic, records, rate, is_random))
+            if not is_random:
+                stored.check_codec(run.cluster, topic, "none", settings)
+            return figures
 
     return Scenario(name, (["mb_s"] if rate < 0 else ["ack_mean_ms", "ack_p99_ms"]) + SERVER, measure,
                     has_limit=rate < 0 and not settings and not name.startswith("n3/"))
@@ -140,10 +148,13 @@ def sustained(run: Run) -> Figures:
 def fan_out(run: Run) -> Figures:
     """Three readers follow one writer: two of kcat, and the one of loadgen."""
     with topics.temporary(run.cluster) as topic, contextlib.ExitStack() as stack:
-        for _ in range(2):
-            reader = stack.enter_context(subprocess.Popen(["kcat", "-Cq", "-b", run.cluster.brokers, "-t", topic, "-f", ""]))
+        command = ["kcat", "-Cq", "-b", *run.cluster.load_flags[1:], "-t", topic, "-f", ""]
+        readers = [stack.enter_context(subprocess.Popen(command)) for _ in range(2)]
+        for reader in readers:
             stack.callback(reader.kill)
         figures = load.measure(run.cluster, topic, f"latency --rate 50000 --linger-ms 5 --warmup 0 --seconds {run.sizes.latency_seconds}")
+        if any(reader.poll() is not None for reader in readers):
+            raise BenchError("kcat ended before the load")
     return figures
 
 
@@ -230,15 +241,15 @@ SCENARIOS = [
     produce("n1/rawproduce-1k", "rawproduce --connections 2"),
     produce("n1/rawproduce-1k-16kbatch", "rawproduce --connections 2 --batch-size 16384"),
     produce("n1/rawproduce-100b", "rawproduce --connections 2 --size 100 --batch-size 65536"),
-    produce("n1/rawproduce-1k-lz4", "rawproduce --connections 2 --compression lz4"),
+    produce("n1/rawproduce-1k-lz4", "rawproduce --connections 2", codec="lz4"),
     produce("n1/rawproduce-1k-fsync", "rawproduce --connections 2", settings=FSYNC),
     produce("n1/wide-100p", WIDE, partitions=100),
     produce("n1/wide-1000p", WIDE, partitions=1000),
     produce("n1/produce-1k-acks-all", "produce"),
     produce("n1/produce-1k-acks-1", "produce --acks 1"),
     produce("n1/produce-100b-acks-all", "produce --size 100"),
-    produce("n1/produce-1k-lz4", "produce --compression lz4"),
-    produce("n1/produce-1k-zstd", "produce --compression zstd"),
+    produce("n1/produce-1k-lz4", "produce", codec="lz4"),
+    produce("n1/produce-1k-zstd", "produce", codec="zstd"),
     consume("n1/consume-1k-assign", "consume"),
     consume("n1/consume-1k-group", "consume --group"),
     consume("n1/consume-1k-3groups", "consume --group --consumers 3"),
