@@ -1,5 +1,6 @@
 """The loads of workloads.py."""
 import dataclasses
+from typing import Literal
 
 
 @dataclasses.dataclass(frozen=True)
@@ -7,6 +8,7 @@ class Load:
     nodes: int = 1  # at least; each has a replica of every partition
     partitions: int = 48
     settings: dict[str, str] | None = None  # of the topic
+    client: Literal["franz-go", "java", "rdkafka"] = "franz-go"  # of the producers; the consumers are always franz-go's
     producers: int = 4
     rate: float = 0  # records a second, of all producers together; 0: no limit
     size: int = 1024  # bytes of a value
@@ -58,6 +60,9 @@ LOADS = {
     "gzip": Load(rate=20_000, batch=131_072, codec="gzip"),
     "plain-max": PLAIN_MAX,
     **COMPRESSED_MAX,
+    # Each JVM would compile the producer anew, on the brokers' cores, so one has the window of four.
+    **{f"java-{name}": dataclasses.replace(load, client="java", producers=1, window=8000) for name, load in COMPRESSED_MAX.items()},
+    **{f"rdkafka-{name}": dataclasses.replace(load, client="rdkafka") for name, load in COMPRESSED_MAX.items()},
     "plain-readers": Load(rate=40_000, batch=131_072, groups=3, software="other"),
     "large": Load(partitions=12, rate=90, size=900_000, window=16, batch=1_000_000),
     "tls": Load(producers=50, rate=10_000, groups=3, tls=True),

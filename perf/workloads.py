@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures mq and a warm Apache Kafka under the loads of applications, with franz-go as the client. It prints Markdown.
+"""Measures mq and a warm Apache Kafka under the loads of applications, with franz-go as the usual client. It prints Markdown.
 
   ./dev bench workloads --readme                                     the table of README.md
   ./dev bench workloads --targets mq,old=mq:binary=PATH --only keys  two builds of mq
@@ -11,6 +11,7 @@ Each figure is the median of the rounds. A ratio is to the last target of its lo
   records_s               acknowledged records a second
   cpu_us                  CPU time of all nodes for one record
   p50_ms, p99_ms, max_ms  from when a record was due until it was consumed; only for paced loads
+  stored_per_byte         bytes in the segments of one replica for each byte of the records' values
   rss_mb                  memory of all nodes at the end of a run
   jit_share               the part of the CPU time that the JVM's compilers take
 With --threads, for mq:
@@ -31,8 +32,9 @@ import time
 from collections.abc import Callable, Iterator
 
 from cloud import STOP_SIGNALS, stop
+from kafka import java_tools
 from loads import LOADS, README_ROWS, Load
-from support.bench import topics
+from support.bench import stored, topics
 from support.bench.brokers import BenchError, Target
 from support.bench.formatting import number, ratio
 from support.bench.load import WARM_JIT_SHARE, Figures, Usage, usage
@@ -41,13 +43,14 @@ from support.bench.volumes import CloudVolume, Model, prepare_process
 from support.node import ROOT
 
 CLIENTS = ROOT / "build/perf/clients"
-COLUMNS = ("records_s", "cpu_us", "p50_ms", "p99_ms", "max_ms", "rss_mb", "jit_share")
+COLUMNS = ("records_s", "cpu_us", "p50_ms", "p99_ms", "max_ms", "stored_per_byte", "rss_mb", "jit_share")
 THREAD_COLUMNS = ("busiest_us", "to_median", "ceiling")
 README_TARGETS = "mq,page-cache=mq:durability=page-cache,kafka"
 # Retention and compaction must come round within a short run.
 SETTINGS = {"log.retention.check.interval.ms": "2000", "log.cleaner.backoff.ms": "2000", "tls": "clients"}
 LIMIT_SETTINGS = {"sync": "true"}
 LEAD_IN_SECONDS = 1
+JAVA_LEAD_IN_SECONDS = 5  # a new JVM compiles the producer first
 WARM_UP_STEP_SECONDS = 3
 WARM_UP_STEPS_PER_TOPIC = 8  # limits the size of the topic
 WARM_UP_SECONDS_MIN = 15  # are kept for each later load
@@ -73,6 +76,22 @@ def serves(target: Target, load: Load, nodes: int) -> bool:
     return target.kind != "limit" or (nodes == 1 and not (load.groups or load.transaction or load.tls))
 
 
+def producer_command(load: Load, brokers: str, topic: str) -> list[str]:
+    """A program that produces the lines of its stdin, which have a key, a tab and a value. Empty for franz-go."""
+    shared = [f"batch.size={load.batch}", f"linger.ms={load.linger}", f"acks={load.acks}"]
+    match load.client:
+        case "franz-go":
+            return []
+        case "java":  # the console producer ignores the property compression.type, and its own timeout is 1.5 s
+            properties = [*shared, f"buffer.memory={load.window * load.size}", "request.timeout.ms=30000"]
+            return java_tools.command("ConsoleProducer", brokers, "--topic", topic, "--reader-property", "parse.key=true",
+                                      "--compression-codec", load.codec, *(f"--command-property={each}" for each in properties))
+        case "rdkafka":
+            properties = [*shared, f"queue.buffering.max.messages={load.window}"]
+            return ["kcat", "-P", "-b", brokers, "-t", topic, "-K", "\t", "-z", load.codec, *(f"-X{each}" for each in properties)]
+    raise BenchError(f"unknown client '{load.client}'")
+
+
 class Bench:
     """One target, running until the stack closes."""
 
@@ -85,25 +104,39 @@ class Bench:
         self.reads_threads = given.threads and target.kind == "mq"
 
     @contextlib.contextmanager
-    def running(self, load: Load) -> Iterator[Callable[[float], Figures]]:
-        """Runs the load on a new topic. The function measures it for so many seconds."""
-        ports = self.cluster.tls_ports if load.tls else self.cluster.ports
+    def topic(self, load: Load) -> Iterator[str]:
         with contextlib.ExitStack() as stack:
             for volume in self.volumes:
                 stack.callback(volume.trim)
             topic = topics.create(self.cluster, load.partitions, load.settings)
             stack.callback(topics.delete, self.cluster, topic)
             os.sync()
-            argument = vars(load) | {"brokers": [f"127.0.0.1:{port}" for port in ports.values()], "topic": topic,
-                                     "truststore": str(self.cluster.truststore) if load.tls else "", "rate": load.rate * load.nodes / len(ports)}
+            yield topic
+
+    @contextlib.contextmanager
+    def running(self, load: Load, topic: str) -> Iterator[Callable[[float], Figures]]:
+        """Runs the load. The function measures it for so many seconds."""
+        ports = self.cluster.tls_ports if load.tls else self.cluster.ports
+        argument = {name: value for name, value in vars(load).items() if name not in ("nodes", "settings", "client", "tls")} | {
+            "brokers": [f"127.0.0.1:{port}" for port in ports.values()], "topic": topic, "rate": load.rate * load.nodes / len(ports),
+            "truststore": str(self.cluster.truststore) if load.tls else "", "command": producer_command(load, self.cluster.brokers, topic)}
+        with contextlib.ExitStack() as stack:
             clients = stack.enter_context(subprocess.Popen([CLIENTS, json.dumps(argument)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
             stack.callback(clients.kill)
             self.sample(clients)  # returns once the load runs
-            time.sleep(LEAD_IN_SECONDS)
+            time.sleep(JAVA_LEAD_IN_SECONDS if load.client == "java" else LEAD_IN_SECONDS)
             yield lambda seconds: self.measure(clients, load, seconds)
             clients.communicate()
             if clients.returncode != 0:
                 raise BenchError(f"the clients of {self.target.label} ended with {clients.returncode}")
+
+    def run(self, load: Load, seconds: float) -> Figures:
+        with self.topic(load) as topic:
+            with self.running(load, topic) as measure:
+                figures = measure(seconds)
+            if not figures["records_s"]:
+                raise BenchError(f"{self.target.label} acknowledged no record in {seconds} s")
+            return figures | {"stored_per_byte": stored.check_codec(self.cluster, topic, load.codec, load.settings) / load.size}
 
     def sample(self, clients: subprocess.Popen[bytes]) -> tuple[Usage, Figures]:
         assert clients.stdin and clients.stdout
@@ -133,7 +166,7 @@ class Bench:
         """Returns False if the time ran out."""
         steps: list[Figures] = []
         while not is_warm(steps) and time.monotonic() < deadline:
-            with self.running(LOADS[name]) as measure:
+            with self.topic(LOADS[name]) as topic, self.running(LOADS[name], topic) as measure:
                 for _ in range(WARM_UP_STEPS_PER_TOPIC):
                     steps.append(measure(WARM_UP_STEP_SECONDS))
                     self.log(f"{name}, warming up", steps[-1])
@@ -150,10 +183,7 @@ def take_turns(benches: list[Bench], name: str, given: argparse.Namespace) -> Ro
     rounds: Rounds = {bench.target.label: [] for bench in benches}
     for round_number in range(given.rounds):
         for bench in benches[::-1] if round_number % 2 else benches:
-            with bench.running(LOADS[name]) as measure:
-                figures = measure(given.seconds)
-            if not figures["records_s"]:
-                raise BenchError(f"{bench.target.label} acknowledged no record in {given.seconds} s")
+            figures = bench.run(LOADS[name], given.seconds)
             bench.log(name, figures)
             rounds[bench.target.label].append(figures)
     return rounds

@@ -9,12 +9,14 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
+	"encoding/json/v2"
+	"errors"
 	"fmt"
 	"os"
 	"runtime/debug"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -23,12 +25,29 @@ import (
 
 // Load has the fields of Load in perf/loads.py, which explains them, and says where the load goes.
 type Load struct {
-	Brokers                                              []string
+	Brokers, Command                                     []string // Command: a producer to run in place of franz-go's
 	Topic, Truststore, Codec, Software                   string
 	Partitions, Producers, Size, Keys, Window, Batch     int
 	Linger, Acks, Transaction, Groups, Members, Listings int
 	Rate                                                 float64
 	Commits, Sessions, Reconnects                        bool
+}
+
+// parseLoad refuses every field and value that the clients would ignore.
+func parseLoad(text string) (load Load, err error) {
+	err = json.Unmarshal([]byte(text), &load, json.RejectUnknownMembers(true), json.MatchCaseInsensitiveNames(true))
+	switch _, isKnown := codecs[load.Codec]; {
+	case err != nil:
+	case !isKnown:
+		err = fmt.Errorf("unknown codec %q", load.Codec)
+	case load.Acks != -1 && load.Acks != 1:
+		err = fmt.Errorf("acks is %d, and must be -1 or 1", load.Acks)
+	case load.Transaction > 0 && (load.Acks == 1 || load.Reconnects):
+		err = errors.New("a transaction needs acks=-1, and cannot reconnect")
+	case len(load.Command) > 0 && (load.Rate > 0 || load.Transaction > 0 || load.Reconnects || load.Truststore != "" || load.Keys == 0):
+		err = errors.New("only franz-go sends loads with a rate, transactions, reconnects, TLS or null keys")
+	}
+	return load, err
 }
 
 func check(what string, err error) {
@@ -73,11 +92,8 @@ func (load *Load) listTopics(running context.Context) {
 }
 
 func main() {
-	var load Load
-	check("reading the load", json.Unmarshal([]byte(strings.Join(os.Args[1:], " ")), &load))
-	if _, known := codecs[load.Codec]; !known {
-		check("reading the load", fmt.Errorf("unknown codec %q", load.Codec))
-	}
+	load, err := parseLoad(strings.Join(os.Args[1:], " "))
+	check("reading the load", err)
 	debug.SetGCPercent(400) // the clients share their cores with the brokers
 	var meter Meter
 	var producers, consumers sync.WaitGroup
@@ -95,23 +111,35 @@ func main() {
 	awaitRecords(groups, meter.acknowledged.Load())
 
 	producing, stopProducers := context.WithCancel(context.Background())
+	acknowledged := meter.acknowledged.Load
+	var piped atomic.Int64
+	if len(load.Command) > 0 {
+		client := load.client()
+		acknowledged = func() int64 { return load.committedRecords(client) }
+	}
 	for index := range load.Producers {
-		producers.Go(func() { load.produce(producing, index, &meter) })
+		if len(load.Command) > 0 {
+			producers.Go(func() { piped.Add(load.pipe(producing)) })
+		} else {
+			producers.Go(func() { load.produce(producing, index, &meter) })
+		}
 	}
 	if load.Listings > 0 {
 		producers.Go(func() { load.listTopics(producing) })
 	}
 	within("waiting for the first acknowledgement", func() {
-		for meter.acknowledged.Load() == int64(load.Partitions) {
+		for acknowledged() == int64(load.Partitions) {
 			time.Sleep(pollInterval)
 		}
 	})
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		check("printing the figures", json.NewEncoder(os.Stdout).Encode(meter.take()))
+		figures, err := json.Marshal(meter.take(acknowledged()))
+		check("printing the figures", err)
+		fmt.Printf("%s\n", figures)
 	}
 	stopProducers()
 	within("stopping the producers", producers.Wait)
-	awaitRecords(groups, meter.acknowledged.Load())
+	awaitRecords(groups, meter.acknowledged.Load()+piped.Load())
 	stopConsumers()
 	within("leaving the groups", consumers.Wait)
 }

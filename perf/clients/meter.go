@@ -40,9 +40,9 @@ func (meter *Meter) consumed(fetches kgo.Fetches) {
 	}
 }
 
-// take returns the figures since its last call.
-func (meter *Meter) take() map[string]float64 {
-	records := meter.acknowledged.Load() - meter.taken
+// take returns the figures since its last call. The argument counts all records so far.
+func (meter *Meter) take(acknowledged int64) map[string]float64 {
+	records := acknowledged - meter.taken
 	meter.taken += records
 	meter.lock.Lock()
 	latencies := meter.latencies

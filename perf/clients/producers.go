@@ -19,20 +19,29 @@ var codecs = map[string]kgo.CompressionCodec{
 	"zstd":   kgo.ZstdCompression(),
 }
 
-// Each value is a piece of these lines of JSON.
+// Each value is a piece of these JSON objects. They have no newline and no tab, which pipe uses as separators.
 var events = func() []byte {
 	random := rand.New(rand.NewSource(0))
 	names := make([]uint32, 2000)
 	for index := range names {
 		names[index] = random.Uint32()
 	}
-	var lines bytes.Buffer
-	for lines.Len() < 8<<20 {
-		fmt.Fprintf(&lines, `{"order":%d,"shop":"%x","item":"%x","cents":%d,"paid":true}`+"\n",
+	var text bytes.Buffer
+	for text.Len() < 8<<20 {
+		fmt.Fprintf(&text, `{"order":%d,"shop":"%x","item":"%x","cents":%d,"paid":true} `,
 			random.Int63(), names[random.Intn(len(names))], names[random.Intn(len(names))], random.Intn(100_000))
 	}
-	return lines.Bytes()
+	return text.Bytes()
 }()
+
+func (load *Load) key() []byte {
+	if load.Keys == 0 {
+		return nil
+	}
+	return []byte(strconv.Itoa(rand.Intn(load.Keys)))
+}
+
+func (load *Load) value() []byte { return events[rand.Intn(len(events)-load.Size):][:load.Size] }
 
 // touchPartitions keeps the creation of files out of the measurement.
 func (load *Load) touchPartitions(meter *Meter) {
@@ -76,12 +85,7 @@ func (load *Load) source() func() *kgo.Record {
 			due = due.Add(time.Duration(meanGap * rand.ExpFloat64()))
 			time.Sleep(time.Until(due))
 		}
-		var key []byte
-		if load.Keys > 0 {
-			key = []byte(strconv.Itoa(rand.Intn(load.Keys)))
-		}
-		value := bytes.Clone(events[rand.Intn(len(events)-load.Size):][:load.Size])
-		return kgo.KeySliceRecord(key, stamp(value, due))
+		return kgo.KeySliceRecord(load.key(), stamp(bytes.Clone(load.value()), due))
 	}
 }
 
