@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the loads that train an mq built with -Dprofile=generate (MQ_BIN), and writes their profile. ./dev package calls it.
 
-The clients are Java's and mq's own. The benchmarks use franz-go and other loads, so they do not measure the training."""
+The clients are Java's and mq's own. The benchmarks send other records, mostly with franz-go, so they do not measure the training."""
 import argparse
 import os
 import pathlib
@@ -10,16 +10,21 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import time
 from concurrent.futures import ThreadPoolExecutor
 
-from support.bench import topics
+from kafka import java_tools
+from support.bench import stored, topics
 from support.bench.brokers import BenchError, Cluster, Mq, kafka_jars
 from support.node import MQ
+from support.records import Client, batch, produce, produced, sealed
+from support.wire import read_metadata
 
 SETTINGS = {"tls": "clients", "shards": "2", "group.initial.rebalance.delay.ms": "0", "log.cleaner.backoff.ms": "500",
             "log.retention.check.interval.ms": "500"}
 SEGMENTS = {"segment.bytes": "1048576"}
 RECORDS = 40_000
+CODECS = ("lz4", "zstd", "snappy")
 # For each load: the partitions and settings of its topic $T, and commands that run side by side.
 LOADS: dict[str, tuple[int, dict[str, str], list[str]]] = {
     "single records": (24, {}, ["mq produce $T lines -K: -c 3000 --linger 0 -X batch.num.messages=1"] * 4 + ["mq consume $T -g $T -n 12000"]),
@@ -33,6 +38,10 @@ LOADS: dict[str, tuple[int, dict[str, str], list[str]]] = {
     "fan-out": (12, {}, ["mq bench fanout $T --rate 200 -n 400 -X linger.ms=0"]),
     "codecs": (6, {}, [f"mq produce $T lines -K: -H a=b -z {codec}" for codec in ("none", "gzip", "snappy", "lz4", "zstd")]
                + [f"mq consume $T -J -n {5 * RECORDS}", f"mq consume $T -n {5 * RECORDS} -X client.software.name=other"]),
+    "codecs at full speed": (48, {}, [f"mq produce $T lines lines -K: -z {codec} --linger 5 -X batch.size=16384" for codec in CODECS]
+                             + [f"mq consume $T -g $T -n {6 * RECORDS}"]),
+    "Java's codecs": (48, {}, [f"java_produce --num-records 20000 --command-property compression.type={codec}" for codec in CODECS]
+                      + ["mq consume $T -n 60000"]),
     "large records": (3, {}, ["mq produce $T lines --chunk 800k && mq consume $T -e --raw"]),
     "TLS": (6, {}, ["mq produce $T lines -K: $TLS -X batch.size=4096", f"mq consume $T $TLS -n {RECORDS}"]),
     "metadata": (300, {}, ["for n in {1..50}; do mq topic describe $T $TLS; done"]),
@@ -63,6 +72,7 @@ def run(cluster: Cluster, name: str) -> str:
                  "CLASSPATH": f"{kafka_jars()}/*", "HOME": str(cluster.directory)}
 
     def shell(command: str) -> None:
+        java_tools.check_properties(command, command.startswith("java_produce"))
         done = subprocess.run(["bash", "-ec", FUNCTIONS + command], cwd=cluster.directory, env=os.environ | variables,
                               stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         if done.returncode != 0:
@@ -71,6 +81,21 @@ def run(cluster: Cluster, name: str) -> str:
     with ThreadPoolExecutor(len(commands)) as pool:
         list(pool.map(shell, commands))
     return topic
+
+
+def send_checksummed_lz4(cluster: Cluster) -> None:
+    """franz-go ends each lz4 frame with a checksum of its content, unlike Java and librdkafka. The program lz4 does so too."""
+    topic, now = topics.create(cluster, 1), int(time.time() * 1000)
+    values = (cluster.directory / "lines").read_bytes().splitlines()[:40]
+    frame = subprocess.check_output(["lz4", "-B4", "-qc"], input=batch(values, now)[stored.HEADER_BYTES:])
+    request = produce(topic, 0, sealed(frame, len(values), stored.CODECS.index("lz4"), now, now), -1, 1)
+    with Client(cluster.ports[read_metadata(cluster.ports[1])[2][topic][0]["leader"]], 600) as client:
+        topics.wait_until_served(cluster, topic)
+        for _ in range(100):
+            client.send(request * 20)
+            if any(produced(client.receive())[1] for _ in range(20)):
+                raise BenchError("the leader refused an lz4 frame with a checksum")
+    subprocess.run([MQ, "consume", topic, "-e", "-b", cluster.brokers], stdout=subprocess.DEVNULL, check=True)
 
 
 def train(nodes: int) -> None:
@@ -86,6 +111,7 @@ def train(nodes: int) -> None:
         topics.wait_for_leaders(cluster, topic)
         for name in LOADS:
             run(cluster, name)
+        send_checksummed_lz4(cluster)
         processes = cluster.processes
         cluster.stop()
         if any(process.returncode != 0 for process in processes):
