@@ -52,6 +52,8 @@ foreach name, args : {
   'mixed jobs': [files('run.py', 'mixed_jobs_test.py'), 'long_mixed_workloads'],
   'java reads a restored cluster': [files('run.py', 'tier_s3_test.py'), 'java_reads_a_restored_cluster'],
   'seaweedfs restores': files('run.py', 'seaweed_restore.py'),
+  'benchmark clients': [files('run.py', 'benchmarks_test.py'), 'go_clients_refuse_what_they_would_ignore',
+    'java_tools_refuse_an_unknown_property', 'kafka_refuses_an_unknown_setting'],
   'export from kafka': files('run.py', 'kafka_export.py'),
   'link copies from kafka': files('run.py', 'link_kafka_copy.py'),
   'link copies with kerberos': [files('run.py', 'kerberos_test.py'), 'a_link_copies_from_kafka'],
