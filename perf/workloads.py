@@ -86,8 +86,8 @@ def producer_command(load: Load, brokers: str, topic: str) -> list[str]:
             properties = [*shared, f"buffer.memory={load.window * load.size}", "request.timeout.ms=30000"]
             return java_tools.command("ConsoleProducer", brokers, "--topic", topic, "--reader-property", "parse.key=true",
                                       "--compression-codec", load.codec, *(f"--command-property={each}" for each in properties))
-        case "rdkafka":
-            properties = [*shared, f"queue.buffering.max.messages={load.window}"]
+        case "rdkafka":  # idempotent like the others, so that it too has five requests in flight and fills its batches meanwhile
+            properties = [*shared, "enable.idempotence=true", f"queue.buffering.max.messages={load.window}"]
             return ["kcat", "-P", "-b", brokers, "-t", topic, "-K", "\t", "-z", load.codec, *(f"-X{each}" for each in properties)]
     raise BenchError(f"unknown client '{load.client}'")
 
