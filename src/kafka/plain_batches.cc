@@ -87,10 +87,9 @@ uint64_t growthOf(const StoredRange& range) {
 
 float sampleRatio(const StoredRange& range) {
   constexpr int kSampledBatches = 4;
-  constexpr size_t kSampledBytes = 2 * record::kAutoBytesMin;  // smaller batches say little about their neighbours
   std::array<uint8_t, kSizedHeadBytes> buffer{};
   uint64_t stored = 0, growth = 0;
-  for (int i = 0; i < kSampledBatches && stored < std::min<size_t>(range.length, kSampledBytes); ++i) {
+  for (int i = 0; i < kSampledBatches && stored < range.length; ++i) {
     const Bytes head = Bytes(buffer).first(range.file->readCached(range.position + stored, buffer));
     const size_t size = record::nextBatch(head).sizeBytes;
     if (std::min(size, head.size()) < record::Layout::kHeaderBytes) break;

@@ -3,9 +3,11 @@
 // Structured records often compress three times as fast at a high acceleration and hardly grow, while prose grows by
 // half. So a topic begins with the highest acceleration now and then, and steps down while that costs too much space.
 // To learn the cost, a batch is compressed a second time without acceleration, unless its ratio resembles that of
-// batches which have passed. While CPU time is scarce, a topic of uniform batches may take more space.
+// a batch which has passed. A few such batches are compared too. While CPU time is scarce, a topic of uniform batches
+// may take more space.
 #pragma once
 #include <array>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 
@@ -25,9 +27,10 @@ class Lz4Speeds {
 
  private:
   struct Step {
-    size_t index = 0;                // of the acceleration
-    double lowest = 0, highest = 0;  // of the ratios that have passed at it; 0: none
-    uint32_t misses = 0;             // batches that grew too much
+    size_t index = 0;              // of the acceleration
+    std::bitset<256> passed = {};  // the classes of ratios that have passed at it, and their neighbours
+    size_t first = 0;              // the class that passed first
+    uint32_t misses = 0;           // batches that grew too much
   };
   struct Choice {
     uint64_t source = 0;

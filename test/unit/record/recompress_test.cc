@@ -225,6 +225,36 @@ TEST_CASE("auto: accelerated lz4 stays within a tenth of the default's size, als
   CHECK(larger > 50);
 }
 
+TEST_CASE("auto: text between batches that may be accelerated stays within the limits") {
+  Prng random(16);
+  const auto padded = [&](size_t noise) {
+    Buffer plain(16_KiB);
+    for (size_t at = 0; at < plain.size(); ++at)
+      plain[at] = at % 1024 < noise ? static_cast<uint8_t>(random.next()) : 0;
+    return plain;
+  };
+  const auto text = [&] {
+    Buffer plain;
+    while (plain.size() < 16_KiB) fmt::format_to(std::back_inserter(plain), "{:x} ", random.below(300) * 2'147'483);
+    return plain;
+  };
+  for (const bool isCpuScarce : {false, true}) {
+    CAPTURE(isCpuScarce);
+    Workspace workspace;
+    size_t quickBytes = 0, standardBytes = 0;
+    for (int i = 0; i < 600; ++i) {
+      const bool isText = i > 100 && i % 3 != 0;
+      const Buffer plain = isText ? text() : padded(i % 2 == 0 ? 40 : 800);
+      Buffer quick, standard;
+      workspace.compressor.compressLz4Quickly(7, isCpuScarce, plain, quick);
+      workspace.compressor.compress(Codec::lz4, {}, plain, standard);
+      quickBytes += isText ? quick.size() : 0;
+      standardBytes += isText ? standard.size() : 0;
+    }
+    CHECK(quickBytes * 10 <= standardBytes * (isCpuScarce ? 13 : 11));
+  }
+}
+
 TEST_CASE("auto: batches of any size are accelerated, stay within a tenth, and shrink enough if they can") {
   Prng random(15);
   Buffer events;
