@@ -89,12 +89,19 @@ float sampleRatio(const StoredRange& range) {
   constexpr int kSampledBatches = 4;
   std::array<uint8_t, kSizedHeadBytes> buffer{};
   uint64_t stored = 0, growth = 0;
-  for (int i = 0; i < kSampledBatches && stored < range.length; ++i) {
-    const Bytes head = Bytes(buffer).first(range.file->readCached(range.position + stored, buffer));
-    const size_t size = record::nextBatch(head).sizeBytes;
-    if (std::min(size, head.size()) < record::Layout::kHeaderBytes) break;
-    stored += size;
-    growth += growthOfBatch(head, size);
+  // A tail begins with a batch, and its headers cost no system call. So they come first, unless much lies before them.
+  uint64_t onDisk = range.file->frontOf(range.position, range.length).onDisk;
+  if (onDisk > 128_KiB) onDisk = range.length;
+  int sampled = 0;
+  for (auto [at, end] : {std::pair<uint64_t, uint64_t>(onDisk, range.length), {0, onDisk}}) {
+    for (; sampled < kSampledBatches && at < end; ++sampled) {
+      const Bytes head = Bytes(buffer).first(range.file->readCached(range.position + at, buffer));
+      const size_t size = record::nextBatch(head).sizeBytes;
+      if (std::min(size, head.size()) < record::Layout::kHeaderBytes) break;
+      at += size;
+      stored += size;
+      growth += growthOfBatch(head, size);
+    }
   }
   return stored == 0 ? 1 : 1 + static_cast<float>(growth) / static_cast<float>(stored);
 }

@@ -37,7 +37,7 @@ bool isSendableAsStored(const StoredRange& range, size_t& readsLeft);
 // By how many bytes the range grows for the client, as far as its headers tell. Blocks, and throws I/O errors.
 uint64_t growthOf(const StoredRange& range);
 
-// The produced size of the first few batches over their stored size. It reads only from the page cache.
+// The produced size of a few batches over their stored size. It reads only from the page cache.
 float sampleRatio(const StoredRange& range);
 
 struct PlainRange {

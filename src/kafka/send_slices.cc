@@ -10,9 +10,11 @@ namespace {
 
 constexpr size_t kCopiedSliceBytesMax = 32 << 10;  // less is cheaper to read and write with the head than to sendfile
 
-// The rest of the slice is in memory.
-size_t bytesOnDisk(const FileSlice& slice) {
-  return slice.plain ? 0 : slice.file->frontOf(slice.position, slice.length).onDisk;
+// The front of the slice, which is copied or goes by sendfile. The rest is sent from memory.
+size_t frontBytes(const FileSlice& slice) {
+  constexpr size_t kTinyBytes = 4_KiB;  // a client that does not read must not hold a whole tail for so little
+  if (slice.plain) return 0;
+  return slice.length <= kTinyBytes ? slice.length : slice.file->frontOf(slice.position, slice.length).onDisk;
 }
 
 void requireLength(const FileSlice& slice, size_t found, size_t wanted) {
@@ -27,9 +29,9 @@ Co<void> sendWithSlices(Stream& stream, BufferPool& pool, Response& response) {
   size_t smallBytes = 0;
   bool hasLarge = false;
   for (const FileSlice& slice : slices) {
-    const size_t onDisk = bytesOnDisk(slice);
-    hasLarge |= onDisk > kCopiedSliceBytesMax;
-    if (onDisk <= kCopiedSliceBytesMax) smallBytes += onDisk;
+    const size_t front = frontBytes(slice);
+    hasLarge |= front > kCopiedSliceBytesMax;
+    if (front <= kCopiedSliceBytesMax) smallBytes += front;
   }
   const size_t copiedMax = std::min(smallBytes, pool.spent() ? kCopiedSliceBytesMax : kGatherBytesMax);
   pool.count(copiedMax);
@@ -51,23 +53,23 @@ Co<void> sendWithSlices(Stream& stream, BufferPool& pool, Response& response) {
       std::ranges::for_each(slice.plain->pieces, add);
       continue;
     }
-    const size_t onDisk = bytesOnDisk(slice);
-    const bool isLarge = onDisk > kCopiedSliceBytesMax;
-    if (isLarge || copied.bytes().size() + onDisk > copiedMax) {
+    const size_t front = frontBytes(slice);
+    const bool isLarge = front > kCopiedSliceBytesMax;
+    if (isLarge || copied.bytes().size() + front > copiedMax) {
       co_await stream.write(kj::arrayPtr(pieces.data(), pieces.size()));
       pieces.clear();
       copied.clear();
       while (slicesSent < i) slices[slicesSent++].file.reset();
     }
     if (isLarge) {
-      co_await stream.sendFile(*slice.file, slice.position, onDisk);
-    } else if (onDisk > 0) {
-      const MutableBytes into = copied.extend(onDisk);
-      requireLength(slice, slice.file->read(slice.position, into), onDisk);
+      co_await stream.sendFile(*slice.file, slice.position, front);
+    } else if (front > 0) {
+      const MutableBytes into = copied.extend(front);
+      requireLength(slice, slice.file->read(slice.position, into), front);
       add(into);
     }
-    const Bytes inMemory = slice.file->frontOf(slice.position + onDisk, slice.length - onDisk).inMemory;
-    requireLength(slice, onDisk + inMemory.size(), slice.length);
+    const Bytes inMemory = slice.file->frontOf(slice.position + front, slice.length - front).inMemory;
+    requireLength(slice, front + inMemory.size(), slice.length);
     add(inMemory);
     if (inMemory.empty()) slice.file.reset();
   }

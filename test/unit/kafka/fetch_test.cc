@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include <random>
 #include <set>
 #include <thread>
 
@@ -338,6 +339,27 @@ TEST_CASE("Fetch: what was compressed on arrival is sent plain to clients that a
   record::BatchView view(plain.records->view());
   CHECK(view.codec() == record::Codec::none);
   CHECK(view.crcOk());
+}
+
+TEST_CASE("Fetch: the limits count about the produced size, also behind a batch that did not shrink") {
+  Client client(sharedServer());
+  const std::string topic = createTopic(client, 1, {{"compression.type", "auto"}});
+  std::mt19937 random(1);
+  std::string noise(3000, ' ');
+  for (char& byte : noise) byte = static_cast<char>(random());
+  REQUIRE(produce(client, topic, 0, batchOf({noise})).errorCode == Error::none);
+  for (int i = 0; i < 100; ++i)
+    REQUIRE(produce(client, topic, 0, batchOf({noise + std::string(97'000, 'a')})).errorCode == Error::none);
+
+  client.call(wire::ApiVersionsRequest{.clientSoftwareName = "apache-kafka-java", .clientSoftwareVersion = "4.4.0"}, 3);
+  auto request = fetchRequest(topic, {{0, 0}});
+  request.topics[0].partitions[0].partitionMaxBytes = 1 << 20;
+  const auto response = client.call(request, 12);
+  size_t batches = 0;
+  for (Bytes rest = response.responses.at(0).partitions.at(0).records->view(); !rest.empty(); ++batches)
+    rest = rest.subspan(record::BatchView(rest).sizeBytes());
+  CHECK(batches > 5);
+  CHECK(batches < 25);
 }
 
 TEST_CASE("Fetch: every reader gets the same plain bytes from a mix of small, large and uncompressed batches") {
