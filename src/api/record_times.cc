@@ -6,6 +6,7 @@
 #include "admin/context.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "api/topic_lookup.h"
 #include "api/typed_json.h"
 #include "record/batch.h"
 #include "runtime/pace.h"
@@ -37,6 +38,7 @@ int64_t lookUpTime(replica::Partition& partition, Offset from, std::vector<stora
   const auto offsets = partition.readableOffsets();
   if (!offsets) return kTimeUnknown;
   const Offset end = offsets->highWatermark;
+  if (from >= end) return kTimeUnknown;
   for (int skipped = 0; skipped < kMarkersSkippedMax; ++skipped) {
     auto slice = firstBatchAt(partition, from, end);
     if (!slice) return kTimeUnknown;
@@ -131,7 +133,41 @@ Json timesQuestion(const std::vector<RecordPlace>& places, Duration budget) {
   return arguments;
 }
 
-constexpr Route kRecordTimeRoutes[] = {{.name = kTimesRoute, .handle = answerTimes}};
+// The lists have one item for each place.
+constexpr size_t kClientPlacesMax = 3000;
+constexpr Field kClientTimesArguments[] = {
+    field("topics", listOf(text(1, 249), 0, kClientPlacesMax), ""),
+    field("partitions", listOf(integer(0, INT32_MAX), 0, kClientPlacesMax), ""),
+    field("offsets", listOf(integer(0), 0, kClientPlacesMax), ""),
+};
+
+// For the lag that commands show. Each item of the result's `times` is a timestamp, "end" if only markers are left, or
+// null if the time is unknown or the principal may not describe the topic.
+Reply answerClientTimes(Call& call) {
+  if (auto checked = checkFields(kClientTimesArguments, call.arguments); !checked) co_return checked.failure();
+  const Json &topics = call.at("topics"), &partitions = call.at("partitions"), &offsets = call.at("offsets");
+  if (partitions.size() != topics.size() || offsets.size() != topics.size())
+    co_return failure(Error::invalidRequest, "The lists of topics, partitions and offsets differ in length.");
+  std::vector<RecordPlace> places;
+  TopicId id;
+  for (size_t i = 0; i < topics.size(); ++i) {
+    if (i == 0 || topics[i] != topics[i - 1]) {
+      const auto topic = describableTopic(call, topics[i].get_ref<const std::string&>());
+      id = topic ? (*topic)->id : TopicId();
+    }
+    places.push_back({{id, partitions[i].get<int32_t>()}, offsets[i].get<int64_t>()});
+  }
+  const auto times = co_await gatherRecordTimes(call.service, std::move(places), kBrokerTimeout / 2);
+  Json result = Json::object();
+  Json& items = result["times"] = Json::array();
+  for (const admin::FirstTime& time : times) items.push_back(time.nothingLeft ? Json("end") : orNull(time.ms));
+  co_return std::move(result);
+}
+
+constexpr Route kRecordTimeRoutes[] = {
+    {.name = kTimesRoute, .handle = answerTimes},
+    {.name = "partitions.times", .isOnKafkaPort = true, .handle = answerClientTimes},
+};
 
 }  // namespace
 

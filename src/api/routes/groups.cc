@@ -56,6 +56,8 @@ constexpr Field kListedGroup[] = {
     kGroupLag,
     kGroupLagSeconds,
     kGroupUnknown,
+    optional("lag_complete", boolean(),
+             "False if `lag` or `lag_seconds` leaves out a partition that is unknown or lacks Describe."),
 };
 
 Json groupHeadJson(const GroupSummary& group, const admin::Lags& lags, NodeId coordinator) {
@@ -88,20 +90,25 @@ bool readsAskedTopic(Call& call, const GroupSize& group) {
 
 Co<void> addListedGroups(Call& call, std::vector<coordinator::GroupStatus> groups, Json& items) {
   std::vector<monitor::GroupLag> lags;
+  std::vector<bool> isPartlyHidden;
   Pace pace(call.context.shard());
   for (GroupSummary& group : groups) {
     if (!mayDescribeGroup(call, group.id)) {
       group.offsets.clear();
       group.partitions.clear();
     }
-    admin::hideDeniedTopics(call.context, call.principal, group);
+    isPartlyHidden.push_back(admin::hideDeniedTopics(call.context, call.principal, group));
     lags.push_back(monitor::committedOf(group));
     if (pace.isDue()) co_await pace.pause();
   }
   const monitor::LagReading reading = co_await call.service.groups().measure(std::move(lags));
   for (size_t i = 0; i < groups.size(); ++i) {
     items.push_back(groupHeadJson(groups[i], reading.groups[i].lags, call.context.node()));
-    if (!mayDescribeGroup(call, groups[i].id)) items.back()["member_count"] = nullptr;
+    const bool isHidden = !mayDescribeGroup(call, groups[i].id);
+    if (isHidden) items.back()["member_count"] = nullptr;
+    const auto hasAge = [](const auto& partition) { return partition.second.ms.has_value(); };
+    items.back()["lag_complete"] =
+        !isHidden && !isPartlyHidden[i] && std::ranges::all_of(reading.groups[i].lags, hasAge);
     if (pace.isDue()) co_await pace.pause();
   }
 }
@@ -418,6 +425,7 @@ constexpr Route kGroupRoutes[] = {
      .needs = "Describe on a group or on the cluster; topics without Describe are left out",
      .arguments = kListGroupsArguments,
      .result = kListGroupsResult,
+     .isOnKafkaPort = true,
      .handle = listAllGroups},
     {.name = kCoordinatedGroupsRoute, .handle = listCoordinatedGroups},
     {.name = "groups.describe",

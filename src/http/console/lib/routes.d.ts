@@ -381,6 +381,7 @@ declare namespace Api {
     coordinator: number;
     group: string;
     lag: number | null;
+    lag_complete?: boolean;
     lag_seconds: number | null;
     member_count: number | null;
     protocol_type: string;
