@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <deque>
 
+#include "base/escape.h"
 #include "cli/client/failover.h"
 #include "cli/client/group_admin.h"
 #include "cli/client/group_lag.h"
@@ -32,14 +34,29 @@ std::string assignedText(const GroupMember& member) {
   return text.empty() ? "-" : text;
 }
 
-// False also for a group that the user may list, but not describe.
-bool readsTopic(Client& client, const std::string& name, const std::string& topic) try {
-  const GroupView group = findGroup(client, name).value_or(GroupView{.name = name});
-  return partitionsOfGroup(client, group, positionsOf(client, group)).contains(topic);
-} catch (const CommandError& error) {
-  if (error.exitCode != exitDenied) throw;
-  printNote("warning: left out {}", error.message);
-  return false;
+// Leaves out a group that the user may list, but not describe.
+std::set<std::string> readersOf(Client& client, const std::vector<ListedGroup>& groups, const std::string& topic) {
+  std::vector<std::string> names;
+  for (const ListedGroup& group : groups) names.push_back(group.name);
+  std::deque<std::pair<GroupView, StoredOffsets>> found;
+  std::vector<GroupWithOffsets> described;
+  forEachGroup(client, names, Prefetch::viewsAndOffsets, [&](const std::string& name) {
+    try {
+      GroupView view = findGroup(client, name).value_or(GroupView{.name = name});
+      StoredOffsets stored = positionsOf(client, view);
+      std::erase_if(stored, [&](const auto& entry) { return entry.first.topic != topic; });
+      found.emplace_back(std::move(view), std::move(stored));
+      described.push_back({found.back().first, found.back().second});
+    } catch (const CommandError& error) {
+      if (error.exitCode != exitDenied) throw;
+      printNote("warning: left out {}", error.message);
+    }
+  });
+  std::set<std::string> readers;
+  const auto partitions = partitionsOfGroups(client, described);
+  for (size_t i = 0; i < described.size(); ++i)
+    if (partitions[i].contains(topic)) readers.insert(described[i].view.name);
+  return readers;
 }
 
 int runList(const Arguments& arguments) {
@@ -49,12 +66,7 @@ int runList(const Arguments& arguments) {
   Table table({"GROUP", "STATE", "TYPE", "PROTOCOL"});
   std::vector<ListedGroup> groups = listGroups(client);
   std::erase_if(groups, [&](const ListedGroup& group) { return arguments.text("state", group.state) != group.state; });
-  std::set<std::string> readers;
-  if (topic) {
-    client.forEach(groups, [&](const ListedGroup& group) {
-      if (readsTopic(client, group.name, *topic)) readers.insert(group.name);
-    });
-  }
+  const auto readers = topic ? readersOf(client, groups, *topic) : std::set<std::string>();
   for (const ListedGroup& group : groups) {
     if (topic && !readers.contains(group.name)) continue;
     auto orNone = [](const std::string& text) { return text.empty() ? std::string("-") : text; };
@@ -70,41 +82,76 @@ int runList(const Arguments& arguments) {
 // What `lag`, `describe` and `watch` show of a group at one moment.
 struct Moment {
   GroupView view;
+  StoredOffsets stored;
+  std::map<TopicPartition, int64_t> unfinished;  // of a share group
   Lags lags;
   std::map<TopicPartition, const GroupMember*> owners;
 };
+using Moments = std::map<std::string, std::expected<Moment, CommandError>>;
 
-Moment look(Client& client, const std::string& name, const std::vector<std::string>& topics) {
+Moment readGroup(Client& client, const std::string& name) {
   Moment moment;
   const auto found = findGroup(client, name);
   moment.view = found.value_or(GroupView{.name = name, .state = "-", .type = "-"});
-  std::map<TopicPartition, int64_t> unfinished;  // of a share group
-  StoredOffsets stored = positionsOf(client, moment.view, &unfinished);
-  if (!found && stored.empty()) noSuchGroup(client, name);
-  auto isWanted = [&](const std::string& topic) {
-    return topics.empty() || std::find(topics.begin(), topics.end(), topic) != topics.end();
-  };
+  moment.stored = positionsOf(client, moment.view, &moment.unfinished);
+  if (!found && moment.stored.empty()) noSuchGroup(client, name);
   for (const GroupMember& member : moment.view.members)
     for (const auto& [topic, assigned] : member.assigned)
       for (const int32_t partition : assigned) moment.owners[{topic, partition}] = &member;
-  std::set<TopicPartition> partitions;
-  for (const auto& [topic, numbers] :
-       retryDuringFailover(client, [&] { return partitionsOfGroup(client, moment.view, stored); }))
-    for (const int32_t number : numbers)
-      if (isWanted(topic)) partitions.insert({topic, number});
-  std::erase_if(stored, [&](const auto& entry) { return !isWanted(entry.first.topic); });
+  return moment;
+}
+
+void addLags(Client& client, const std::vector<Moment*>& moments, const std::vector<std::string>& topics) {
+  std::vector<GroupWithOffsets> groups;
+  for (const Moment* moment : moments) groups.push_back({moment->view, moment->stored});
+  const auto partitions = retryDuringFailover(client, [&] { return partitionsOfGroups(client, groups); });
+  std::vector<Lags*> lags;
+  for (size_t i = 0; i < moments.size(); ++i) {
+    Lags& own = *lags.emplace_back(&moments[i]->lags);
+    for (const auto& [topic, numbers] : partitions[i])
+      if (topics.empty() || std::ranges::count(topics, topic) > 0)
+        for (const int32_t number : numbers) own.try_emplace(own.end(), {topic, number});
+    for (const auto& [at, stored] : std::exchange(moments[i]->stored, {}))
+      if (const auto lag = own.find(at); lag != own.end()) lag->second.committed = stored.offset;
+  }
   try {
-    moment.lags = retryDuringFailover(client, [&] { return lagsOf(client, stored, partitions, wallClockMs()); });
+    retryDuringFailover(client, [&] { completeLags(client, lags); });
   } catch (const TransientError&) {
     if (Interrupts::any()) throw;
-    moment.lags = lagsOf(client, stored, partitions, wallClockMs(), /*skipsLostLeaders=*/true);
+    completeLags(client, lags, /*skipsLostLeaders=*/true);
   }
-  for (auto& [at, lag] : moment.lags) {
-    if (lag.records && unfinished.contains(at)) lag.records = std::min(*lag.records, unfinished[at]);
-    if (moment.view.type == "share" && !lag.committed)
-      lag.records = lag.ms = std::nullopt;  // its first fetch picks the start
+  for (Moment* moment : moments) {
+    for (auto& [at, lag] : moment->lags) {
+      if (lag.records && moment->unfinished.contains(at)) lag.records = std::min(*lag.records, moment->unfinished[at]);
+      if (moment->view.type == "share" && !lag.committed)
+        lag.records = lag.ms = std::nullopt;  // its first fetch picks the start
+    }
   }
+}
+
+Moment look(Client& client, const std::string& name, const std::vector<std::string>& topics) {
+  Moment moment = readGroup(client, name);
+  addLags(client, {&moment}, topics);
   return moment;
+}
+
+Moments lookAtAll(Client& client, const std::vector<std::string>& names) {
+  Moments moments;
+  std::vector<Moment*> found;
+  forEachGroup(client, names, Prefetch::viewsAndOffsets, [&](const std::string& name) {
+    try {
+      if (const auto [at, isNew] = moments.emplace(name, readGroup(client, name)); isNew) found.push_back(&*at->second);
+    } catch (const CommandError& error) {
+      moments.emplace(name, std::unexpected(error));
+    }
+  });
+  try {
+    addLags(client, found, {});
+  } catch (const CommandError& error) {
+    for (auto& [name, moment] : moments)
+      if (moment) moment = std::unexpected(error);
+  }
+  return moments;
 }
 
 std::string ownerOf(const Moment& moment, const TopicPartition& at) {
@@ -159,14 +206,7 @@ int runDescribe(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Output out;
   bool first = true;
-  std::map<std::string, std::expected<Moment, CommandError>> moments;
-  client.forEach(arguments.positionals(), [&](const std::string& name) {
-    try {
-      moments.emplace(name, look(client, name, {}));
-    } catch (const CommandError& error) {
-      moments.emplace(name, std::unexpected(error));
-    }
-  });
+  const Moments moments = lookAtAll(client, arguments.positionals());
   for (const std::string& name : arguments.positionals()) {
     if (!moments.at(name)) throw moments.at(name).error();
     const Moment& moment = *moments.at(name);
@@ -219,23 +259,34 @@ int printLagOfAll(const Arguments& arguments) {
   Table table({"GROUP", "STATE", "MEMBERS", "LAG", "LAG SECONDS", "UNKNOWN"}, {false, false, true, true, true, true});
   int exitCode = exitDone;
   std::map<std::string, std::vector<std::string>> rows;
-  client.forEach(listGroups(client), [&](const ListedGroup& group) {
-    try {
-      const Moment moment = look(client, group.name, {});
-      const TotalLag total = totalOf(moment.lags);
-      rows[group.name] = {group.name,
-                          moment.view.state,
-                          std::to_string(moment.view.members.size()),
-                          std::to_string(total.records),
-                          secondsText(total.ms),
-                          std::to_string(total.unknown)};
-    } catch (const CommandError& error) {
-      rows[group.name] = {group.name, group.state, "-", "-", "-", "-"};
-      if (error.exitCode == exitNotFound) return;  // it was just deleted
-      complain(error.message);
-      exitCode = error.exitCode;
+  const auto addRow = [&](const std::string& name, const GroupTotal& total) {
+    rows[name] = {name,
+                  total.state,
+                  std::to_string(total.members),
+                  std::to_string(total.lag.records),
+                  secondsText(total.lag.ms),
+                  std::to_string(total.lag.unknown)};
+  };
+  const std::vector<ListedGroup> groups = listGroups(client);
+  const auto totals = totalsFromBroker(client);
+  std::vector<std::string> left;
+  for (const ListedGroup& group : groups) {
+    rows[group.name] = {group.name, group.state, "-", "-", "-", "-"};
+    if (const auto total = totals.find(distinctUtf8(group.name)); total != totals.end())
+      addRow(group.name, total->second);
+    else
+      left.push_back(group.name);
+  }
+  for (const std::vector<std::string>& chunk : inChunks(left, kGroupsAtOnce)) {
+    for (const auto& [name, moment] : lookAtAll(client, chunk)) {
+      if (moment) {
+        addRow(name, {moment->view.state, moment->view.members.size(), totalOf(moment->lags)});
+      } else if (moment.error().exitCode != exitNotFound) {  // otherwise it was just deleted
+        complain(moment.error().message);
+        exitCode = moment.error().exitCode;
+      }
     }
-  });
+  }
   for (auto& [name, cells] : rows) table.row(std::move(cells));
   printTable(table, arguments);
   const std::vector<std::string> names = {"__consumer_offsets"};

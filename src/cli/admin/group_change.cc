@@ -1,6 +1,7 @@
 // `mq group seek|reset|delete|delete-offsets|export|import|clone|kick`: changing groups, and saving their offsets.
 #include <algorithm>
 #include <deque>
+#include <ranges>
 
 #include "admin/group_members.h"
 #include "admin/plans/offset_changes.h"
@@ -123,7 +124,7 @@ int runReset(const Arguments& arguments) {
   StoredOffsets before = positionsOf(client, group), wanted;
   if (!found && before.empty()) noSuchGroup(client, name);
   if (selections.empty()) {
-    const auto partitions = partitionsOfGroup(client, group, before);
+    const auto partitions = partitionsOfGroups(client, {{group, before}}).front();
     for (const TopicPartition& at : admin::partitionsToReset(partitions, {name, "", bareOffsets(before)}, point))
       topicEntry(selections, at.topic).partitions.push_back(at.partition);
   }
@@ -161,7 +162,7 @@ int runDelete(const Arguments& arguments) {
   std::string list;
   for (const std::string& name : arguments.positionals()) list += (list.empty() ? "" : ", ") + quoteShort(name);
   size_t offsets = 0;
-  client.forEach(arguments.positionals(), [&](const std::string& name) {
+  forEachGroup(client, arguments.positionals(), Prefetch::viewsAndOffsets, [&](const std::string& name) {
     auto group = findGroup(client, name);
     StoredOffsets stored = positionsOf(client, group.value_or(GroupView{.name = name}));
     if (!group && stored.empty()) noSuchGroup(client, name);
@@ -172,8 +173,9 @@ int runDelete(const Arguments& arguments) {
   if (arguments.has("dry-run")) return printLine("would delete " + what);
   confirmUnchanged(arguments, fmt::format("delete {}?", what), "the committed offsets", [&] {
     std::map<std::string, StoredOffsets> present;
-    for (const std::string& name : arguments.positionals())
+    forEachGroup(client, arguments.positionals(), Prefetch::viewsAndOffsets, [&](const std::string& name) {
       present[name] = positionsOf(client, findGroup(client, name).value_or(GroupView{.name = name}));
+    });
     return present;
   });
   Outcome outcome;
@@ -277,7 +279,7 @@ int runExport(const Arguments& arguments) {
   Output out;
   std::string line;
   std::map<std::string, StoredOffsets> all;
-  client.forEach(names, [&](const std::string& name) {
+  forEachGroup(client, names, Prefetch::offsets, [&](const std::string& name) {
     const StoredOffsets& stored = all[name] = storedOffsets(client, name);
     if (stored.empty() && describeGroup(client, name).type == kafkaName(GroupType::share))
       printNote("warning: the start offsets of the share group {} are not exported", quoteShort(name));
@@ -307,25 +309,23 @@ int runImport(const Arguments& arguments) {
   if (groups.empty()) complain("the input contains no offsets");
   Client client(clientOptions(arguments));
   std::map<std::string, GroupView> views;
-  client.forEach(groups, [&](const auto& entry) {
-    const auto& [group, offsets] = entry;
+  std::vector<admin::Effect> effects;
+  const auto names = std::views::keys(groups);
+  forEachGroup(client, {names.begin(), names.end()}, Prefetch::viewsAndOffsets, [&](const std::string& group) {
     views[group] = findGroup(client, group).value_or(GroupView{.name = group});
     refuseMembers(views[group], "import into");
-  });
-  checkOffsets(client, groups);
-  fitToLogs(client, groups);
-  std::vector<admin::Effect> effects;
-  client.forEach(groups, [&](const auto& entry) {
-    const auto& [group, offsets] = entry;
+    const StoredOffsets& offsets = groups.at(group);
     StoredOffsets before = positionsOf(client, views[group]);
     // A script commits the records that it has processed in this way, so there a move forward skips nothing.
-    const auto isPassed = [&wanted = offsets](const auto& one) {
-      return wanted.contains(one.first) && wanted.at(one.first).offset > one.second.offset;
+    const auto isPassed = [&](const auto& one) {
+      return offsets.contains(one.first) && offsets.at(one.first).offset > one.second.offset;
     };
     if (!canAsk()) std::erase_if(before, isPassed);
     const admin::Change change{.group = group, .offsetsBefore = bareOffsets(before), .offsets = bareOffsets(offsets)};
     std::ranges::move(admin::effectsOf(change), std::back_inserter(effects));
   });
+  checkOffsets(client, groups);
+  fitToLogs(client, groups);
   warnOf(effects);
   Outcome outcome;
   bool dry = arguments.has("dry-run");

@@ -31,6 +31,21 @@ void checkRightToCommit(Client& client, const std::string& group, const StoredOf
   }
 }
 
+// A group gets its own check only if it names a topic first, or if its permission Read is in doubt.
+void checkRightsToCommit(Client& client, const OffsetsByGroup& groups) {
+  std::set<std::string> topics;
+  std::vector<std::string> others;
+  for (const auto& [group, offsets] : groups) {
+    const size_t known = topics.size();
+    for (const auto& entry : offsets) topics.insert(entry.first.topic);
+    if (topics.size() == known) others.push_back(group);
+  }
+  const std::set<std::string> allowed = groupsKnownToAllowRead(client, others);
+  client.forEach(groups, [&](const auto& entry) {
+    if (!allowed.contains(entry.first)) checkRightToCommit(client, entry.first, entry.second);
+  });
+}
+
 // None if the user may not read the broker's settings.
 std::optional<int64_t> metadataLimitOf(Client& client, int32_t broker) try {
   return integerOf(brokerSetting(client, broker, "offset.metadata.max.bytes").value_or(""));
@@ -61,7 +76,7 @@ void checkOffsets(Client& client, const OffsetsByGroup& groups) try {
       if (!valid) fail(exitCodeOf(valid.errorCode()), "group {}, {}", quoteShort(group), valid.failure().message);
     }
   }
-  client.forEach(groups, [&](const auto& entry) { checkRightToCommit(client, entry.first, entry.second); });
+  checkRightsToCommit(client, groups);
 } catch (const CommandError& error) {
   fail(error.exitCode, "nothing was changed: {}", error.message);
 }

@@ -30,26 +30,35 @@ void addLogsOf(Client& client, const std::string& topic, const std::set<int32_t>
   }
 }
 
-std::map<TopicPartition, admin::EpochEnd> epochEndsOf(Client& client, const StoredOffsets& offsets,
-                                                      const KnownLogs& logs) {
-  std::map<int32_t, wire::OffsetForLeaderEpochRequest> requests;  // by leader
-  for (const auto& [at, stored] : offsets) {
-    if (stored.leaderEpoch < 0 || !logs.leaders.contains(at)) continue;
-    auto& request = requests[logs.leaders.at(at)];
-    request.replicaId = -1;
-    topicEntry(request.topics, at.topic)
-        .partitions.push_back({.partition = at.partition, .leaderEpoch = stored.leaderEpoch});
-  }
-  std::map<TopicPartition, admin::EpochEnd> ends;
-  for (const auto& [leader, request] : requests) {
+using EpochEnds = std::map<TopicPartition, std::map<int32_t, admin::EpochEnd>>;  // by partition and requested epoch
+
+EpochEnds epochEndsOf(Client& client, const OffsetsByGroup& groups, const KnownLogs& logs) {
+  EpochEnds ends;
+  for (const auto& [group, offsets] : groups)
+    for (const auto& [at, stored] : offsets)
+      if (stored.leaderEpoch >= 0 && logs.leaders.contains(at)) ends[at].try_emplace(stored.leaderEpoch);
+  // A request can name a partition only once, so a leader's n-th request has the n-th epoch of each partition.
+  std::map<std::pair<int32_t, size_t>, std::map<TopicPartition, int32_t>> requests;
+  for (const auto& [at, byEpoch] : ends)
+    for (size_t n = 0; const auto& entry : byEpoch) requests[{logs.leaders.at(at), n++}][at] = entry.first;
+
+  client.forEach(requests, [&](const auto& entry) {
+    const auto& [destination, epochs] = entry;
+    wire::OffsetForLeaderEpochRequest request{.replicaId = -1};
+    for (const auto& [at, epoch] : epochs)
+      topicEntry(request.topics, at.topic).partitions.push_back({.partition = at.partition, .leaderEpoch = epoch});
     try {
-      for (const auto response = client.call(request, leader); const auto& topic : response.topics)
-        for (const auto& row : topic.partitions)
-          if (row.errorCode == Error::none) ends[{topic.topic, row.partition}] = {row.leaderEpoch, row.endOffset};
+      for (const auto response = client.call(request, destination.first); const auto& topic : response.topics) {
+        for (const auto& row : topic.partitions) {
+          const auto requested = epochs.find({topic.topic, row.partition});
+          if (requested != epochs.end() && row.errorCode == Error::none)
+            ends[requested->first][requested->second] = {row.leaderEpoch, row.endOffset};
+        }
+      }
     } catch (const CommandError& error) {
       printNote("warning: offsets are imported without their leader epochs: {}", error.message);
     }
-  }
+  });
   return ends;
 }
 
@@ -61,16 +70,15 @@ void fitToLogs(Client& client, OffsetsByGroup& groups) {
     for (const auto& [at, stored] : offsets) partitions[at.topic].insert(at.partition);
   KnownLogs logs;
   client.forEach(partitions, [&](const auto& entry) { addLogsOf(client, entry.first, entry.second, logs); });
-  client.forEach(groups, [&](auto& entry) {
-    auto& [group, offsets] = entry;
-    auto ends = epochEndsOf(client, offsets, logs);
+  EpochEnds ends = epochEndsOf(client, groups, logs);
+  for (auto& [group, offsets] : groups) {
     for (auto& [at, stored] : offsets) {
-      stored.leaderEpoch = admin::fittingEpoch(stored.leaderEpoch, stored.offset, ends[at]);
+      stored.leaderEpoch = admin::fittingEpoch(stored.leaderEpoch, stored.offset, ends[at][stored.leaderEpoch]);
       const auto& range = logs.ranges.try_emplace(at, Error::leaderNotAvailable).first->second;
       if (const auto warning = admin::importWarning(at, stored.offset, range))
         printNote("warning: group {}, {}", quoteShort(group), *warning);
     }
-  });
+  }
 }
 
 }  // namespace mq::cli

@@ -455,8 +455,7 @@ int32_t Client::coordinatorOf(const std::string& name, Kind kind) {
       found.errorCode = Error::coordinatorNotAvailable;
     }
     if (found.errorCode == Error::none) {
-      addresses_[found.nodeId] = Address{found.host, static_cast<uint16_t>(found.port)}.toString();
-      options_.cluster->noteBroker(found.nodeId, addresses_[found.nodeId]);
+      noteBroker(found.nodeId, found.host, found.port);
       try {
         // A dead coordinator is named until the controller fences it.
         open(addresses_[found.nodeId], found.nodeId);
@@ -472,6 +471,27 @@ int32_t Client::coordinatorOf(const std::string& name, Kind kind) {
            describeError(found.errorCode, found.errorMessage));
     }
   }
+}
+
+void Client::noteBroker(int32_t broker, const std::string& host, int32_t port) {
+  addresses_[broker] = Address{host, static_cast<uint16_t>(port)}.toString();
+  options_.cluster->noteBroker(broker, addresses_[broker]);
+}
+
+void Client::findCoordinators(const std::vector<std::string>& groups) {
+  constexpr int16_t kManyKeysFrom = 4;
+  if (versionOf<wire::FindCoordinatorRequest>() < kManyKeysFrom) return;
+  for (const auto response = call(wire::FindCoordinatorRequest{.coordinatorKeys = groups});
+       const auto& found : response.coordinators) {
+    if (found.errorCode != Error::none) continue;
+    noteBroker(found.nodeId, found.host, found.port);
+    coordinators_[{Kind::group, found.key}] = found.nodeId;
+  }
+}
+
+std::optional<int32_t> Client::knownCoordinatorOf(const std::string& group) const {
+  const auto known = coordinators_.find({Kind::group, group});
+  return known == coordinators_.end() ? std::nullopt : std::optional(known->second);
 }
 
 bool Client::movesOn(const Coordinated& key, Error error, Clock::time_point deadline) {

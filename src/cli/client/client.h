@@ -6,6 +6,7 @@
 // of Kafka's protocol. Errors of the world end the command: CommandError with one line that names the broker and what
 // to try.
 #pragma once
+#include <any>
 #include <chrono>
 #include <functional>
 #include <map>
@@ -107,6 +108,9 @@ class Client {
   // within the timeout, and ends the command when there is none.
   enum class Kind : int8_t { group = 0, transaction = 1 };  // FindCoordinator's numbers
   int32_t coordinatorOf(const std::string& name, Kind kind = Kind::group);
+  // Looks up the coordinators of many groups with one request, for coordinatorOf(). Leaves out those with an error.
+  void findCoordinators(const std::vector<std::string>& groups);
+  std::optional<int32_t> knownCoordinatorOf(const std::string& group) const;
   void forgetCoordinators() { coordinators_.clear(); }  // after one has failed to answer
   void disconnect();                                    // closes all connections, and tries another broker first
   void reconnect();  // closes all connections, and stays with the present broker if that answers
@@ -119,13 +123,20 @@ class Client {
     for (;;) {
       const int32_t coordinator = coordinatorOf(name, kind);
       try {
-        auto response = call(request, coordinator, versionMax);
+        auto early = prefetched_.extract({Request::kApiKey, name});
+        auto response = early ? std::any_cast<typename Request::Response>(std::move(early.mapped()))
+                              : call(request, coordinator, versionMax);
         if (!movesOn({kind, name}, errorOf(response), deadline)) return response;
       } catch (const TransientError&) {
         if (!movesOn({kind, name}, Error::networkException, deadline)) throw;
       }
     }
   }
+  // The next callCoordinator() with this API key and group takes the response in place of sending its request.
+  void addPrefetched(int16_t apiKey, const std::string& group, std::any response) {
+    prefetched_[{apiKey, group}] = std::move(response);
+  }
+  void dropPrefetched() { prefetched_.clear(); }
 
   void pause(std::chrono::milliseconds time) const;  // the other calls of forEach() go on meanwhile
   std::chrono::milliseconds timeout() const { return options_.timeout; }
@@ -171,6 +182,7 @@ class Client {
   // Whether to ask again: the error is one of coordinators that passes, and there is time. Then the one that was asked
   // is forgotten.
   bool movesOn(const Coordinated& key, Error error, std::chrono::steady_clock::time_point deadline);
+  void noteBroker(int32_t broker, const std::string& host, int32_t port);
   Bytes exchange(int16_t apiKey, int16_t version, const Buffer& body);  // valid until the next exchange
   void throttled(int32_t milliseconds);
 
@@ -179,6 +191,7 @@ class Client {
   std::map<std::string, std::unique_ptr<Opening>> openings_;  // of tryConnect()
   std::map<int32_t, std::string> addresses_;                  // of brokers, by id
   std::map<Coordinated, int32_t> coordinators_;
+  std::map<std::pair<int16_t, std::string>, std::any> prefetched_;
   int32_t controller_ = -1;
   LineRef current_;
   const std::unique_ptr<Turns> turns_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <kj/common.h>
+
 #include "admin/group_members.h"
 #include "admin/plans/offsets.h"
 #include "base/escape.h"
@@ -11,6 +13,7 @@
 #include "cli/json_output.h"
 #include "formats/json_error.h"
 #include "formats/json_tree.h"
+#include "metadata/acl.h"
 #include "wire/consumer_group_describe_request.h"
 #include "wire/consumer_group_describe_response.h"
 #include "wire/consumer_protocol_assignment.h"
@@ -155,7 +158,111 @@ std::vector<ListedGroup> listGroupsOnce(Client& client) {
   return groups;
 }
 
+using GroupNames = std::vector<std::string>;
+constexpr size_t kGroupsPerRequest = 100;
+
+// The coordinator and the groups of each request. Leaves out a group whose coordinator is not known yet.
+std::vector<std::pair<int32_t, GroupNames>> requestsByCoordinator(const Client& client, const GroupNames& names) {
+  std::map<int32_t, GroupNames> byCoordinator;
+  for (const std::string& name : names)
+    if (const auto coordinator = client.knownCoordinatorOf(name)) byCoordinator[*coordinator].push_back(name);
+  std::vector<std::pair<int32_t, GroupNames>> requests;
+  for (const auto& [coordinator, groups] : byCoordinator)
+    for (GroupNames& chunk : inChunks(groups, kGroupsPerRequest)) requests.emplace_back(coordinator, std::move(chunk));
+  return requests;
+}
+
+template <class Request>
+Request requestAbout(const GroupNames& names) {
+  Request request;
+  if constexpr (std::is_same_v<Request, wire::OffsetFetchRequest>) {
+    for (const std::string& name : names) request.groups.push_back({.groupId = name, .topics = std::nullopt});
+  } else if constexpr (std::is_same_v<Request, wire::DescribeGroupsRequest>) {
+    request.groups = names;
+  } else {
+    request.groupIds = names;
+  }
+  return request;
+}
+
+// Hands each group's part of the responses to the client. Returns the groups that this type of request does not find.
+template <class Request>
+GroupNames prefetch(Client& client, const GroupNames& names, int16_t versionMin = 0,
+                    int16_t versionMax = Request::kVersionMax) {
+  GroupNames missing;
+  client.forEach(requestsByCoordinator(client, names), [&](const auto& request) {
+    const auto& [coordinator, groups] = request;
+    if (client.versionOf(Request::kApiKey, versionMin, versionMax, coordinator) < 0)
+      return void(missing.insert(missing.end(), groups.begin(), groups.end()));
+    for (auto response = client.call(requestAbout<Request>(groups), coordinator, versionMax);
+         auto& group : response.groups) {
+      bool isMissing = group.errorCode == Error::groupIdNotFound || group.errorCode == Error::unsupportedVersion;
+      if constexpr (std::is_same_v<Request, wire::DescribeGroupsRequest>) {
+        isMissing |= group.groupState == kafkaName(GroupState::dead);
+        for (auto& member : group.members) {  // these are views into the connection's buffer
+          member.memberMetadata = wire::Blob::copyOf(member.memberMetadata.view());
+          member.memberAssignment = wire::Blob::copyOf(member.memberAssignment.view());
+        }
+      }
+      const std::string name = group.groupId;
+      if (isMissing) missing.push_back(name);
+      typename Request::Response own;
+      own.groups.push_back(std::move(group));
+      client.addPrefetched(Request::kApiKey, name, std::move(own));
+    }
+  });
+  return missing;
+}
+
+void prefetchGroups(Client& client, const GroupNames& names, Prefetch what) try {
+  client.forEach(inChunks(names, kGroupsPerRequest), [&](const GroupNames& chunk) { client.findCoordinators(chunk); });
+  if (what == Prefetch::viewsAndOffsets) {
+    GroupNames missing = prefetch<wire::DescribeGroupsRequest>(client, names);
+    missing = prefetch<wire::ConsumerGroupDescribeRequest>(client, missing);
+    missing = prefetch<wire::StreamsGroupDescribeRequest>(client, missing);
+    prefetch<wire::ShareGroupDescribeRequest>(client, missing);
+  }
+  prefetch<wire::OffsetFetchRequest>(client, names, kFetchGroupsFrom, kFetchNamesLast);
+} catch (const TransientError&) {
+  if (Interrupts::any()) throw;
+  client.forgetCoordinators();  // the requests for single groups wait for the failover
+}
+
 }  // namespace
+
+std::vector<GroupNames> inChunks(const GroupNames& names, size_t sizeMax) {
+  std::vector<GroupNames> chunks((names.size() + sizeMax - 1) / sizeMax);
+  for (size_t i = 0; i < names.size(); ++i) chunks[i / sizeMax].push_back(names[i]);
+  return chunks;
+}
+
+void forEachGroup(Client& client, const std::vector<std::string>& names, Prefetch what,
+                  const std::function<void(const std::string&)>& each) {
+  for (const GroupNames& chunk : inChunks(names, kGroupsAtOnce)) {
+    KJ_DEFER(client.dropPrefetched());
+    if (chunk.size() > 1) prefetchGroups(client, chunk, what);
+    client.forEach(chunk, each);
+  }
+}
+
+std::set<std::string> groupsKnownToAllowRead(Client& client, const std::vector<std::string>& names) try {
+  using Request = wire::DescribeGroupsRequest;
+  constexpr int16_t kOperationsFrom = 3, kLast = kNotFoundFrom - 1;  // these tell the operations of a missing group too
+  constexpr int32_t kReadBit = 1 << static_cast<int>(metadata::AclOperation::read);
+  std::set<std::string> allowed;
+  client.forEach(requestsByCoordinator(client, names), [&](const auto& request) {
+    const auto& [coordinator, groups] = request;
+    if (client.versionOf(Request::kApiKey, kOperationsFrom, kLast, coordinator) < 0) return;
+    const auto response =
+        client.call(Request{.groups = groups, .includeAuthorizedOperations = true}, coordinator, kLast);
+    for (const auto& group : response.groups)
+      if (group.errorCode == Error::none && (group.authorizedOperations & kReadBit) != 0) allowed.insert(group.groupId);
+  });
+  return allowed;
+} catch (const TransientError&) {
+  if (Interrupts::any()) throw;
+  return {};
+}
 
 std::vector<ListedGroup> listGroups(Client& client) {
   return retryDuringFailover(client, [&] { return listGroupsOnce(client); });
@@ -246,25 +353,34 @@ StoredOffsets storedOffsets(Client& client, const std::string& group, const std:
   return stored;
 }
 
-admin::PartitionsByTopic partitionsOfGroup(Client& client, const GroupView& group, const StoredOffsets& stored) {
-  admin::PartitionsByTopic named;
-  for (const auto& entry : stored) named[entry.first.topic].push_back(entry.first.partition);
-  for (const GroupMember& member : group.members)
-    for (const auto& [topic, assigned] : member.assigned) std::ranges::copy(assigned, std::back_inserter(named[topic]));
-  std::vector<std::string> names;
-  for (const auto& entry : named) names.push_back(entry.first);
-  for (const std::string& topic : group.subscribed) named.try_emplace(topic);
+std::vector<admin::PartitionsByTopic> partitionsOfGroups(Client& client, const std::vector<GroupWithOffsets>& groups) {
+  std::vector<admin::PartitionsByTopic> all;
+  std::set<std::string> inUse, subscribed;
+  for (const auto& [group, stored] : groups) {
+    admin::PartitionsByTopic& named = all.emplace_back();
+    for (const auto& entry : stored) named[entry.first.topic].push_back(entry.first.partition);
+    for (const GroupMember& member : group.members)
+      for (const auto& [topic, assigned] : member.assigned)
+        std::ranges::copy(assigned, std::back_inserter(named[topic]));
+    for (const auto& entry : named)
+      if (entry.first.size() <= kTopicNameBytesMax) inUse.insert(entry.first);
+    for (const std::string& topic : group.subscribed) named.try_emplace(*subscribed.insert(topic).first);
+  }
   std::optional<std::map<std::string, int32_t>> counts;
-  return admin::partitionsOfGroup(named, group.protocolType, [&](const std::string& name) {
+  const auto countOf = [&](const std::string& name) {
     if (!counts) {
       counts.emplace();
       // A subscribed topic may be missing or hidden, and a request for it by name would count as a client's error.
-      const auto response = client.metadata(names.size() == named.size() ? &names : nullptr);
+      const std::vector<std::string> names(inUse.begin(), inUse.end());
+      const auto response = client.metadata(std::ranges::includes(inUse, subscribed) ? &names : nullptr);
       for (const auto& topic : response.topics)
         (*counts)[topic.name.value_or("")] = static_cast<int32_t>(topic.partitions.size());
     }
     return (*counts)[name];
-  });
+  };
+  for (size_t i = 0; i < all.size(); ++i)
+    all[i] = admin::partitionsOfGroup(std::move(all[i]), groups[i].view.protocolType, countOf);
+  return all;
 }
 
 StoredOffsets storeOffsets(Client& client, const std::string& group, const StoredOffsets& offsets, Outcome& outcome) {

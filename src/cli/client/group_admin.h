@@ -2,6 +2,7 @@
 // with any broker of Kafka's protocol; groups of both protocols are described.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -59,10 +60,26 @@ std::optional<GroupView> findGroup(Client& client, const std::string& name, bool
 GroupView describeGroup(Client& client, const std::string& name, bool withHistory = false);  // or ends with 5
 [[noreturn]] void noSuchGroup(const Client& client, const std::string& name);
 
+inline constexpr size_t kGroupsAtOnce = 1000;  // whose members and offsets a command reads ahead
+std::vector<std::vector<std::string>> inChunks(const std::vector<std::string>& names, size_t sizeMax);
+
+// Like Client::forEach(), but asks each coordinator about many groups in one request beforehand. In `each`, the first
+// findGroup() and storedOffsets() of its group get those responses, so they must have their default arguments.
+enum class Prefetch : uint8_t { offsets, viewsAndOffsets };
+void forEachGroup(Client& client, const std::vector<std::string>& names, Prefetch what,
+                  const std::function<void(const std::string&)>& each);
+// The groups on which the user has Read, as far as the coordinators that the client knows tell it in few requests.
+std::set<std::string> groupsKnownToAllowRead(Client& client, const std::vector<std::string>& names);
+
 // With `toRead`, only of these partitions. One whose offset is part of an open transaction then gets kPendingOffset.
 inline constexpr int64_t kPendingOffset = -2;
 StoredOffsets storedOffsets(Client& client, const std::string& group, const std::set<TopicPartition>& toRead = {});
-admin::PartitionsByTopic partitionsOfGroup(Client& client, const GroupView& group, const StoredOffsets& stored);
+struct GroupWithOffsets {
+  const GroupView& view;
+  const StoredOffsets& stored;
+};
+// In the order of the groups, with at most one request.
+std::vector<admin::PartitionsByTopic> partitionsOfGroups(Client& client, const std::vector<GroupWithOffsets>& groups);
 // As a client outside of the group; what was refused goes to the outcome. Returns what is stored now.
 StoredOffsets storeOffsets(Client& client, const std::string& group, const StoredOffsets& offsets, Outcome& outcome);
 

@@ -1,6 +1,7 @@
 #include "cli/client/offset_range.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/escape.h"
 #include "cli/client/failover.h"
@@ -103,10 +104,11 @@ std::map<int32_t, int64_t> listOffsetsOnce(Client& client, const std::string& to
                                            const std::vector<int32_t>& partitions, int64_t timestamp, Read read) {
   std::vector<std::string> names = {topic};
   auto metadata = client.metadata(&names);
+  const std::set<int32_t> wanted(partitions.begin(), partitions.end());
   std::map<int32_t, std::vector<int32_t>> byLeader;
   for (const auto& found : metadata.topics.empty() ? std::vector<wire::MetadataResponse::MetadataResponsePartition>()
                                                    : metadata.topics[0].partitions) {
-    if (std::find(partitions.begin(), partitions.end(), found.partitionIndex) == partitions.end()) continue;
+    if (!wanted.contains(found.partitionIndex)) continue;
     if (found.leaderId < 0)
       failOrRetry(fmt::format("{}-{} has no leader", topic, found.partitionIndex), Error::leaderNotAvailable);
     byLeader[found.leaderId].push_back(found.partitionIndex);
