@@ -10,6 +10,7 @@ struct FetchOptions {
   ClientOptions client;
   Read read = Read::committed;
   bool byTime = false;       // the oldest of the partitions' next records first; each partition keeps its order
+  bool byPartition = false;  // all records of a partition before those of the next; each partition needs an end
   bool withControl = false;  // the markers of transactions too
   OffsetReset reset = OffsetReset::error;
   bool checksCrcs = true;

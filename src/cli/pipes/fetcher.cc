@@ -19,10 +19,11 @@ namespace {
 using namespace std::chrono_literals;
 using std::chrono::milliseconds;
 
-constexpr size_t kAnswerBytes = 2_MiB;  // more on a long, fast line
-constexpr size_t kMergeBytes = 32_MiB;  // by time: of all partitions together
-constexpr auto kLeadersEvery = 5s;      // a leader that is cut off does not know that it was replaced
-constexpr auto kQuietTrouble = 2s;      // an election, or a broker whose metadata is behind
+constexpr size_t kAnswerBytes = 2_MiB;    // more on a long, fast line
+constexpr size_t kMergeBytes = 32_MiB;    // by time or by partition: of all partitions together
+constexpr size_t kPartitionsAhead = 256;  // by partition: so many are fetched at once
+constexpr auto kLeadersEvery = 5s;        // a leader that is cut off does not know that it was replaced
+constexpr auto kQuietTrouble = 2s;        // an election, or a broker whose metadata is behind
 }  // namespace
 
 struct Fetcher::Cursor {
@@ -42,7 +43,7 @@ struct Fetcher::Cursor {
   bool isOutOfRange = false;
   bool wasServed = false;
 
-  wire::Blob bytes;  // in the last response of its line, which all cursors finish before the next; by time, a copy
+  wire::Blob bytes;  // in the last response of its line, which all cursors finish before the next; in an order, a copy
   Bytes unread;      // the batches behind the open one
   record::AbortedFilter filter;
   record::Scratch plain;
@@ -210,6 +211,11 @@ const Record* Fetcher::pop() {
     ready_.pop_back();
     return &current_->record;
   }
+  for (; options_.byPartition && !cursors_.empty(); cursors_.erase(cursors_.begin())) {
+    Cursor& first = *cursors_.begin()->second;
+    if (advance(first)) return &first.record;
+    if (!first.isDone()) break;
+  }
   for (; !ready_.empty(); ready_.pop_back()) {
     if (advance(*ready_.back())) return &ready_.back()->record;
   }
@@ -322,8 +328,12 @@ void Fetcher::fetch(milliseconds wait) {
   const bool reachesCluster = !isDue || findLeaders();
   std::map<int32_t, std::vector<Cursor*>> byBroker;
   std::vector<Cursor*> wanted;
+  size_t partitionsAhead = 0, bytesAhead = 0;
   for (auto& [at, cursor] : cursors_) {
-    if (!cursor->isEmpty() || cursor->isDone()) continue;
+    if (cursor->isDone()) continue;
+    bytesAhead += cursor->bytes.size();
+    if (options_.byPartition && (++partitionsAhead > kPartitionsAhead || bytesAhead >= kMergeBytes)) break;
+    if (!cursor->isEmpty()) continue;
     wanted.push_back(cursor.get());
     if (cursor->askedOn != nullptr) continue;
     if (cursor->leader >= 0)
@@ -353,7 +363,8 @@ void Fetcher::fetch(milliseconds wait) {
     if (std::exchange(cursor->isOutOfRange, false)) outOfRange(*cursor);
   wasBusy_ = answers_ > before;
   isStarved_ = false;
-  for (auto at = wanted.rbegin(); at != wanted.rend(); ++at) options_.byTime ? push(**at) : ready_.push_back(*at);
+  for (auto at = wanted.rbegin(); at != wanted.rend() && !options_.byPartition; ++at)
+    options_.byTime ? push(**at) : ready_.push_back(*at);
   bearTrouble(wait);
 }
 
@@ -393,7 +404,8 @@ void Fetcher::send(Line& line, std::vector<Cursor*>& cursors, milliseconds wait)
       std::ranges::none_of(cursors, [&](const Cursor* cursor) { return topicIds_[cursor->at.topic].isZero(); });
   line.version = std::min(served->second.last, hasIds ? Request::kVersionMax : kLastByName);
   // A broker fills its answer from the front, and only there with a batch of any size.
-  std::ranges::sort(cursors, {}, [](const Cursor* cursor) { return std::tie(cursor->lastAnswer, cursor->at); });
+  if (!options_.byPartition)
+    std::ranges::sort(cursors, {}, [](const Cursor* cursor) { return std::tie(cursor->lastAnswer, cursor->at); });
   wire::FetchRequest request;
   request.maxWaitMs = static_cast<int32_t>(wait.count());
   request.minBytes = std::ranges::any_of(cursors, &Cursor::isUnchecked) ? 0 : options_.bytesMin;
@@ -518,7 +530,7 @@ void Fetcher::take(Cursor& cursor, const wire::FetchResponse::PartitionData& ans
                                         cursor.at, cursor.end, answer.highWatermark)};
   Bytes bytes = answer.records ? answer.records->view() : Bytes();
   if (bytes.empty() || record::nextBatch(bytes).kind == record::NextBatch::Kind::torn) return;
-  cursor.bytes = options_.byTime ? wire::Blob::copyOf(bytes) : *answer.records;
+  cursor.bytes = options_.byTime || options_.byPartition ? wire::Blob::copyOf(bytes) : *answer.records;
   cursor.unread = cursor.bytes.view();
   cursor.lastAnswer = ++answers_;
   cursor.filter = {};

@@ -5,7 +5,7 @@
 //
 // Brokers that fail are tried again: for three request time-outs if all partitions have an end, otherwise until they
 // are back (trouble.h). Connections are opened in the background. Memory is one answer of each leader; in the order of
-// time, one piece of each partition.
+// time, one piece of each partition; in the order of partitions, a bounded read-ahead.
 #pragma once
 #include <functional>
 

@@ -156,20 +156,26 @@ int runDiff(const Arguments& arguments) {
 
   if (!arguments.has("no-records")) {
     const bool withTimes = !arguments.has("no-times");
-    Spans spans = spansOf(client, first, {}, true, Read::committed);
-    spans.merge(spansOf(client, second, {}, true, Read::committed));
-    auto open = [&](TopicPartition at) { return Fetcher({clientOptions(arguments)}, {{at, spans.at(at)}}); };
+    const auto open = [&](const std::string& topic) {
+      Spans spans = spansOf(client, topic, {}, true, Read::committed);
+      spans.erase(spans.lower_bound({topic, std::min(a.partitions, b.partitions)}), spans.end());
+      return Fetcher({.client = clientOptions(arguments), .byPartition = true}, spans);
+    };
     auto place = [](const Record* record) { return record ? fmt::format("offset {}", record->offset) : "end"; };
-    for (int32_t partition = 0; spans.contains({first, partition}) && spans.contains({second, partition});
-         ++partition) {
-      for (Fetcher left = open({first, partition}), right = open({second, partition});;) {
-        const Record *x = left.nextOrEnd(), *y = right.nextOrEnd();
-        if (!x && !y) break;
-        std::string_view field = x && y ? differenceOf(*x, *y, withTimes) : "length";
-        if (field.empty()) continue;
+    Fetcher left = open(first), right = open(second);
+    for (const Record *nextLeft = left.nextOrEnd(), *nextRight = right.nextOrEnd(); nextLeft || nextRight;) {
+      // A side whose next record is in a later partition has reached the end of this one.
+      const int32_t partition =
+          std::min(nextLeft ? nextLeft->partition : INT32_MAX, nextRight ? nextRight->partition : INT32_MAX);
+      const Record* x = nextLeft && nextLeft->partition == partition ? nextLeft : nullptr;
+      const Record* y = nextRight && nextRight->partition == partition ? nextRight : nullptr;
+      if (std::string_view field = x && y ? differenceOf(*x, *y, withTimes) : "length"; !field.empty()) {
         rows.push_back({fmt::format("partition {}: {}", partition, field), place(x), place(y)});
-        break;
+        left.drop({first, partition});
+        right.drop({second, partition});
       }
+      if (x) nextLeft = left.nextOrEnd();
+      if (y) nextRight = right.nextOrEnd();
     }
   }
   if (rows.empty()) return exitDone;
