@@ -5,6 +5,7 @@
 
 #include "cli/client/kafka_client.h"
 #include "cli/output.h"
+#include "record/batch.h"
 #include "wire/init_producer_id_request.h"
 #include "wire/init_producer_id_response.h"
 #include "wire/produce_request.h"
@@ -26,28 +27,31 @@ void BatchWriter::add(const Record& copied) {
   const record::NewRecord added{WallMs(copied.timestamp ? *copied.timestamp : wallClockMs()), copied.key, copied.value,
                                 headers_};
   const size_t bytes = record::BatchBuilder::sizeOf(added), fullAt = std::min(batchBytesMax_, kCopiedBatchBytes);
-  if (open_ && (copied.partition != partition_ || open_->plainSizeBytes() + bytes > fullAt)) flush();
+  if (open_ && (copied.partition != partition_ || open_->plainSizeBytes() + bytes > fullAt)) queueOpenBatch();
   if (!open_) {
+    if (queued_.contains(copied.partition)) sendQueued();
     partition_ = copied.partition;
     firstUnwritten_ = copied.offset;
     if (record::Layout::kHeaderBytes + bytes > fullAt)
-      return writeAlone(added, static_cast<record::Codec>(copied.attributes & record::Attributes::kCodecMask));
+      return queueAlone(added, static_cast<record::Codec>(copied.attributes & record::Attributes::kCodecMask));
     open_ = newBuilder(record::Codec::none);
   }
   open_->add(added);
 }
 
 void BatchWriter::flush() {
-  if (!open_) return;
-  const int32_t records = open_->recordCount();
-  const Buffer batch = open_->build(workspace_);
+  queueOpenBatch();
+  sendQueued();
+}
+
+void BatchWriter::queueOpenBatch() {
+  if (open_) queue(open_->build(workspace_));
   open_.reset();
-  write(batch, records);
 }
 
 record::BatchBuilder BatchWriter::newBuilder(record::Codec codec) {
   if (producerId_ < 0) {
-    retry([&]() -> Result<void> {
+    retry(partition_, [&]() -> Result<void> {
       const auto response = client_.call(wire::InitProducerIdRequest{.transactionalId = std::nullopt});
       if (response.errorCode != Error::none) return response.errorCode;
       producerId_ = response.producerId;
@@ -61,7 +65,7 @@ record::BatchBuilder BatchWriter::newBuilder(record::Codec codec) {
                                .baseSequence = sequences_[partition_]});
 }
 
-void BatchWriter::writeAlone(const record::NewRecord& large, record::Codec codec) {
+void BatchWriter::queueAlone(const record::NewRecord& large, record::Codec codec) {
   const auto batchWith = [&](record::Codec chosen) {
     record::BatchBuilder builder = newBuilder(chosen);
     builder.add(large);
@@ -69,36 +73,58 @@ void BatchWriter::writeAlone(const record::NewRecord& large, record::Codec codec
   };
   Buffer batch = batchWith(record::Codec::none);
   if (batch.size() > batchBytesMax_) batch = batchWith(codec == record::Codec::none ? record::Codec::zstd : codec);
-  write(batch, 1);
+  queue(std::move(batch));
 }
 
-void BatchWriter::write(const Buffer& batch, int32_t records) {
+void BatchWriter::queue(Buffer batch) {
+  if (queuedBytes_ + batch.size() > kCopiedBatchBytes) sendQueued();
+  queuedBytes_ += batch.size();
+  queued_[partition_] = std::move(batch);
+}
+
+void BatchWriter::sendQueued() {
+  while (!queued_.empty()) {
+    const int32_t partition = queued_.begin()->first;
+    retry(partition, [&] { return sendToLeaderOf(partition); });
+  }
+  queuedBytes_ = 0;
+}
+
+// Sends the batches of all partitions that have this leader. The refused ones stay queued. The result is `partition`'s.
+Result<void> BatchWriter::sendToLeaderOf(int32_t partition) {
+  const int32_t leader = leaderOf(partition);
+  if (leader < 0) return Error::leaderNotAvailable;
   wire::ProduceRequest request{.acks = -1, .timeoutMs = client_.brokerTimeoutMs()};
   request.topicData.push_back({.name = topic_});
-  request.topicData[0].partitionData.push_back({.index = partition_, .records = wire::Blob(Bytes(batch))});
-  retry([&]() -> Result<void> {
-    const int32_t leader = leaderOfPartition();
-    if (leader < 0) return Error::leaderNotAvailable;
-    const auto response = client_.call(request, leader, kLastProduceByName);
-    const auto& answer = response.responses.at(0).partitionResponses.at(0);
-    if (answer.errorCode == Error::none || answer.errorCode == Error::duplicateSequenceNumber) return {};
-    return Failure(answer.errorCode, answer.errorMessage.value_or(""));
-  });
-  int32_t& sequence = sequences_[partition_];
-  sequence = static_cast<int32_t>((int64_t{sequence} + records) & INT32_MAX);
-  written_ += records;
+  for (const auto& [index, batch] : queued_)
+    if (leaderOf(index) == leader)
+      request.topicData[0].partitionData.push_back({.index = index, .records = wire::Blob(Bytes(batch))});
+  Failure refusal(Error::unknownServerError, "the response lacks this partition");
+  const auto response = client_.call(request, leader, kLastProduceByName);
+  for (const auto& answer : response.responses.at(0).partitionResponses) {
+    if (answer.errorCode != Error::none && answer.errorCode != Error::duplicateSequenceNumber) {
+      if (answer.index == partition) refusal = Failure(answer.errorCode, answer.errorMessage.value_or(""));
+    } else if (const auto written = queued_.extract(answer.index)) {
+      const int32_t records = record::BatchView(Bytes(written.mapped())).recordCount();
+      int32_t& sequence = sequences_[answer.index];
+      sequence = static_cast<int32_t>((int64_t{sequence} + records) & INT32_MAX);
+      written_ += records;
+    }
+  }
+  if (queued_.contains(partition)) return refusal;
+  return {};
 }
 
-int32_t BatchWriter::leaderOfPartition() {
+int32_t BatchWriter::leaderOf(int32_t partition) {
   if (leaders_.empty()) {
     const std::vector<std::string> names = {topic_};
     for (const auto metadata = client_.metadata(&names); const auto& topic : metadata.topics)
-      for (const auto& partition : topic.partitions) leaders_[partition.partitionIndex] = partition.leaderId;
+      for (const auto& row : topic.partitions) leaders_[row.partitionIndex] = row.leaderId;
   }
-  return leaders_.contains(partition_) ? leaders_[partition_] : -1;
+  return leaders_.contains(partition) ? leaders_[partition] : -1;
 }
 
-void BatchWriter::retry(const std::function<Result<void>()>& attempt) {
+void BatchWriter::retry(int32_t partition, const std::function<Result<void>()>& attempt) {
   const auto deadline = std::chrono::steady_clock::now() + 3 * client_.timeout();
   bool isInDoubt = false;
   for (;; std::this_thread::sleep_for(kShortWait)) {
@@ -118,7 +144,7 @@ void BatchWriter::retry(const std::function<Result<void>()>& attempt) {
                  error == Error::notEnoughReplicasAfterAppend;
     const bool mayPass = isRetriable(error) || (mayRetry_ && mayRetry_(error));
     if (!mayPass || Interrupts::any() || std::chrono::steady_clock::now() >= deadline)
-      fail(Interrupts::any() ? Interrupts::exitCode() : problem.exitCode, "{}-{}: {}{}", topic_, partition_,
+      fail(Interrupts::any() ? Interrupts::exitCode() : problem.exitCode, "{}-{}: {}{}", topic_, partition,
            problem.message, isInDoubt ? "; the last batch may have been written anyway" : "");
     leaders_.clear();
   }

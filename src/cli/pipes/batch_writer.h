@@ -1,7 +1,8 @@
 // BatchWriter: copies stored records into a topic through the thin client, in order and without duplicates.
 //
-// It sends one batch at a time and waits for all in-sync replicas. Unlike librdkafka it keeps every timestamp, and can
-// send a refused batch again. Failing brokers are tried for three request timeouts. Errors end the command.
+// It sends one request at a time, with at most one batch of each partition, and waits for all in-sync replicas. Unlike
+// librdkafka it keeps every timestamp, and can send a refused batch again. Failing brokers are tried for three request
+// timeouts. Errors end the command.
 #pragma once
 #include <functional>
 
@@ -22,14 +23,18 @@ class BatchWriter {
   void flush();
 
   uint64_t written() const { return written_; }
-  int64_t firstUnwritten() const { return firstUnwritten_; }  // the source offset of the batch that has failed
+  // If all records are of one partition: the source offset of the batch that has failed.
+  int64_t firstUnwritten() const { return firstUnwritten_; }
 
  private:
   record::BatchBuilder newBuilder(record::Codec codec);
-  void writeAlone(const record::NewRecord& large, record::Codec codec);
-  void write(const Buffer& batch, int32_t records);
-  int32_t leaderOfPartition();
-  void retry(const std::function<Result<void>()>& attempt);
+  void queueAlone(const record::NewRecord& large, record::Codec codec);
+  void queueOpenBatch();
+  void queue(Buffer batch);
+  void sendQueued();
+  Result<void> sendToLeaderOf(int32_t partition);
+  int32_t leaderOf(int32_t partition);
+  void retry(int32_t partition, const std::function<Result<void>()>& attempt);
 
   Client client_;
   const std::string topic_;
@@ -41,7 +46,9 @@ class BatchWriter {
   record::Workspace workspace_;
   std::vector<record::HeaderView> headers_;
   std::optional<record::BatchBuilder> open_;
-  int32_t partition_ = -1;  // of the open batch
+  int32_t partition_ = -1;            // of the open batch
+  std::map<int32_t, Buffer> queued_;  // by partition
+  size_t queuedBytes_ = 0;
   int64_t firstUnwritten_ = -1;
   uint64_t written_ = 0;
 };
