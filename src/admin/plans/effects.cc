@@ -292,6 +292,7 @@ std::vector<std::string> guardedSettings(bool isOfBrokers) {
 }
 
 bool changesGuardedSetting(const Change& change) {
+  if (change.settings.empty()) return false;
   return std::ranges::any_of(guardedSettings(change.topic.empty()),
                              [&](const std::string& name) { return change.settings.contains(name); });
 }

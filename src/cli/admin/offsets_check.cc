@@ -1,5 +1,8 @@
 #include "cli/admin/offsets_check.h"
 
+#include <algorithm>
+#include <ranges>
+
 #include "admin/plans/offset_changes.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/offset_range.h"
@@ -41,9 +44,9 @@ void checkRightsToCommit(Client& client, const OffsetsByGroup& groups) {
     if (topics.size() == known) others.push_back(group);
   }
   const std::set<std::string> allowed = groupsKnownToAllowRead(client, others);
-  client.forEach(groups, [&](const auto& entry) {
-    if (!allowed.contains(entry.first)) checkRightToCommit(client, entry.first, entry.second);
-  });
+  std::vector<std::string> toCheck;
+  std::ranges::set_difference(std::views::keys(groups), allowed, std::back_inserter(toCheck));
+  client.forEach(toCheck, [&](const std::string& group) { checkRightToCommit(client, group, groups.at(group)); });
 }
 
 // None if the user may not read the broker's settings.
