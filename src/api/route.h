@@ -44,8 +44,8 @@ struct RequestHead {
 struct Route {
   std::string_view name;  // "topics.create"; the part before the dot is the section of the manual
   Method method = Method::get;
-  // "/topics/{topic}". A route without a path is internal: only the handlers of this cluster call it. It has no
-  // schema (see typed_json.h). It may leave the access check to its callers, and then says so.
+  // "/topics/{topic}". A route without a path is internal, and has no schema (see typed_json.h). Unless isOnKafkaPort
+  // is set, only the handlers of this cluster call it. It may then leave the access check to its callers, and says so.
   std::string_view path = {};
   std::string_view summary = {};  // one sentence
   std::string_view needs = {};    // the permissions, for the manual: "Create on the topic or the cluster"
