@@ -201,7 +201,9 @@ WallMs KeptTopic::expiry(int64_t windowMs) const {
 }
 
 bool Image::wasDeleted(const TopicId& id) const {
-  return std::find(deletedTopics_->begin(), deletedTopics_->end(), id) != deletedTopics_->end();
+  // Sweeps ask about the topic of each committed offset. Nearly all of those exist, or have just been deleted.
+  if (topicsById_.find(id) || keptTopics_.find(id)) return false;
+  return std::find(deletedTopics_->rbegin(), deletedTopics_->rend(), id) != deletedTopics_->rend();
 }
 
 std::string_view nameOf(MoveGoal goal) {
@@ -444,7 +446,7 @@ class Applier {
     return *linksMade_;
   }
   void remember(const TopicId& deleted) {
-    if (now_->wasDeleted(deleted)) return;
+    if (std::ranges::count(now_->deletedTopics(), deleted) > 0) return;
     if (!deletedMade_) {
       deletedMade_ = std::make_shared<std::vector<TopicId>>(now_->deletedTopics());
       now_->deletedTopics_ = deletedMade_;

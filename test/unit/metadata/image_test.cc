@@ -112,6 +112,18 @@ TEST_CASE("Deleted topics are remembered, the last ones, and through snapshots")
   CHECK(w.image->wasDeleted(id(100)));
 }
 
+TEST_CASE("wasDeleted does not search the deleted ids for a live or a kept topic") {
+  World w;
+  w.apply({RemoveTopicRecord{id(1), {}}});
+  w.topic(1, "t", {partitionOn({1})});  // no controller reuses an id, but only this shows a search
+  CHECK(!w.image->wasDeleted(id(1)));
+  w.apply({KeptTopicRecord{id(1), 0, -1, -1, {}}});
+  CHECK(!w.image->wasDeleted(id(1)));
+  w.apply({RemoveTopicRecord{id(1), {}}});
+  CHECK(w.image->wasDeleted(id(1)));
+  CHECK(w.image->deletedTopics() == std::vector{id(1)});
+}
+
 TEST_CASE("Records about what is not there change nothing") {
   World w;
   w.topic(1, "t", {partitionOn({1})});
