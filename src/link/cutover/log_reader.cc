@@ -20,7 +20,6 @@ struct LogSlice {
 
 namespace {
 
-constexpr uint32_t kLogSliceBytes = 1_MiB;
 constexpr size_t kDecodedBytesMax = 8_MiB;  // the last batch may exceed it
 constexpr int kEmptyFetchesMax = 30;
 constexpr Duration kDecodeWithin = 60s;  // the jobs of a hung disk never end
@@ -29,7 +28,7 @@ constexpr CallOptions kFetchByName{.versionMax = 12};
 struct DecodedSlice {
   Offset next;
   std::deque<LogEntry> entries = {};
-  size_t bytes = 0;
+  size_t bytes = 0, storedBytes = 0;
 };
 
 std::optional<std::string> ownedText(const std::optional<Bytes>& bytes) {
@@ -67,6 +66,7 @@ Result<DecodedSlice> decodeSlice(LogSlice slice, LogReader::Unit unit, Offset fr
     if (next.kind == Kind::bad || !record::BatchView(next.batch).crcOk())
       return failure(kDifferent, "the batch at offset {} is damaged", decoded.next);
     rest = rest.subspan(next.sizeBytes);
+    decoded.storedBytes += next.sizeBytes;
     const record::BatchView batch(next.batch);
     const Result<bool> isAborted = filter.isAborted(batch);
     if (!isAborted) return isAborted.failure();
@@ -113,6 +113,11 @@ Co<Result<void>> LogReader::fill() {
     co_return failure(kDifferent, "{} cannot be read {}: {}.", job_.name(), where(), decoded.failure().message);
   emptyFetches_ = decoded->next == next_ ? emptyFetches_ + 1 : 0;
   job_.progress.offsetsRead += decoded->next - next_;
+  // Batches beyond kDecodedBytesMax would be fetched again, so the next fetch stays a little below that.
+  if (decoded->bytes > 0) {
+    const size_t fitting = decoded->storedBytes * (kDecodedBytesMax / 4 * 3) / decoded->bytes;
+    fetchBytes_ = static_cast<int32_t>(std::clamp<size_t>(fitting, kFetchBytesMin, kFetchBytesMax));
+  }
   next_ = decoded->next;
   entries_ = std::move(decoded->entries);
   co_return Result<void>();
@@ -120,7 +125,7 @@ Co<Result<void>> LogReader::fill() {
 
 Co<Result<LogSlice>> LogReader::fetchLocal() {
   const replica::Fetch request{.from = next_,
-                               .bytesMax = kLogSliceBytes,
+                               .bytesMax = static_cast<uint32_t>(fetchBytes_),
                                .firstBatchWhole = true,
                                .isolation = unit_ == Unit::committedRecords ? replica::Isolation::readCommitted
                                                                             : replica::Isolation::readUncommitted,
@@ -141,7 +146,7 @@ Co<Result<LogSlice>> LogReader::fetchSource() {
   request.isolationLevel = unit_ == Unit::committedRecords ? 1 : 0;
   request.topics.emplace_back().topic = job_.request.topic;
   request.topics.back().partitions.push_back(
-      {.partition = job_.request.partition, .fetchOffset = next_.value(), .partitionMaxBytes = kLogSliceBytes});
+      {.partition = job_.request.partition, .fetchOffset = next_.value(), .partitionMaxBytes = fetchBytes_});
   const auto response = co_await job_.source->call(std::move(request), job_.request.sourceLeader, kFetchByName);
   if (!response) co_return response.failure();
   if (response->throttleTimeMs > 0)

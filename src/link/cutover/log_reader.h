@@ -57,10 +57,13 @@ class LogReader {
   Co<Result<LogSlice>> findSourceStart();
   std::string_view where() const { return side_ == Side::local ? "in this cluster" : "at the source"; }
 
+  static constexpr int32_t kFetchBytesMin = 16_KiB, kFetchBytesMax = 1_MiB;
+
   CutoverJob& job_;
   const Side side_;
   const Unit unit_;
   Offset next_, start_{0}, end_{-1};
+  int32_t fetchBytes_ = kFetchBytesMax;
   int emptyFetches_ = 0;
   std::deque<LogEntry> entries_;
 };
