@@ -3,10 +3,12 @@ import concurrent.futures
 import contextlib
 import itertools
 import re
+import shutil
 import signal
 import subprocess
 import time
 
+from support.api import api_node
 from support.link_cutover import (AUTHORIZER, DENIED, FENCEABLE, NOT_ENOUGH_REPLICAS, SMALL, Interceptor, content, link, refused, rows,
                                   send, transaction, write)
 from support.links import WITHIN, link_settings, linked_topic, target_cluster, target_node, wait_copied, wait_topic
@@ -16,7 +18,7 @@ from support.proxy import patched
 from support.quorum import Quorum
 from support.records import Client, batch, crc32c, keyed
 from support.session import Cue, has_records, page_steps, run_session
-from support.tiered import DirectoryStore, create, fill, wait_tiered
+from support.tiered import DirectoryStore, create, fill, metric, wait_tiered
 from support.transactional import Producer, committed_offset, visible
 from support.wire import eventually
 
@@ -277,6 +279,28 @@ def test_verify_compares_the_last_values_of_a_compacted_topic():
         emptied = patched(emptied, 17, ">I", crc32c(emptied[21:]))
         proxy.change = lambda api, response: response and response.replace(last[16:], emptied[16:])
         assert "key at offset 4" in rows(target, "link", "verify", "--full", code=10)[0]["difference"]
+
+
+def test_verify_reads_the_source_once_if_the_keys_exceed_its_memory():
+    keys = 600_000
+    with (api_node(*SMALL, "--set=log.cleaner.backoff.ms=100") as source,
+          target_node(source, "--set=log.cleaner.enable=false") as target):
+        source.mq("topic", "create", "t", "-p", "1", "-c", "cleanup.policy=compact", "-c", "min.compaction.lag.ms=3600000")
+        source.mq("produce", "t", "-K", "=", input="".join(f"{key % keys}=v\n" for key in range(2 * keys)))
+        link(source, target, "t")
+        source.mq("config", "set", "-t", "t", "min.compaction.lag.ms=0", "segment.ms=100", "max.compaction.lag.ms=100")
+        assert eventually(lambda: source.mq("consume", "t", "-n", "1", "-f", "%o").stdout == str(keys), WITHIN, 0.3)
+        size = sum(path.stat().st_size for path in source.data.glob("t-0/*.log"))
+        before = metric(source, "mq_network_sent_bytes_total")
+        assert rows(target, "link", "verify", "--full")[0]["end"] == 2 * keys
+        assert metric(source, "mq_network_sent_bytes_total") - before < 1.5 * size
+        assert not list(target.data.glob("link-verify*"))
+
+        disk = shutil.disk_usage(target.data)
+        target.stop()
+        target.arguments += [f"--set=disk.free.min.bytes={disk.free * 2 // 3}", "--set=disk.free.min.percent=99"]
+        target.start()
+        refused(target, "verify --full", 1, "has no room")
 
 
 def test_a_rewind_says_beforehand_that_it_takes_a_whole_compacted_partition():
