@@ -69,7 +69,7 @@ Co<TierResult> describeTiers(Context& context, const Principal& principal, std::
   co_return response;
 }
 
-kj::Promise<TierResult> inspectTieredPartition(Context& context, const Principal& principal, tier::StoreClient& store,
+kj::Promise<TierResult> inspectTieredPartition(Context& context, const Principal& principal, tier::Tiering& tiering,
                                                const wire::TierRequest& request) {
   const Result<void> allowed = context.authorize(principal, security::onTopic(Operation::describe, request.topic));
   if (!allowed) return TierResult(allowed.failure());
@@ -79,9 +79,9 @@ kj::Promise<TierResult> inspectTieredPartition(Context& context, const Principal
   }
   const TopicIdPartition id{topic->id, request.partition};
   if (static_cast<tier::Action>(request.action) == tier::Action::list) {
-    return tier::listObjects(store, context.feed(), id);
+    return tier::listObjects(tiering.store(), context.feed(), id);
   }
-  return tier::verifyObjects(store, context.feed(), id, Offset(request.offset));
+  return tier::verifyObjects(tiering.context(), context.feed(), id, Offset(request.offset));
 }
 
 Co<TierResult> claimStore(tier::Tiering& tiering, bool validateOnly) {
@@ -119,7 +119,7 @@ kj::Promise<TierResult> dispatchTierAction(Context& context, const Principal& pr
   switch (static_cast<tier::Action>(request.action)) {
     case tier::Action::status: return describeTiers(context, principal, request.topic);
     case tier::Action::list:
-    case tier::Action::verify: return inspectTieredPartition(context, principal, tiering.store(), request);
+    case tier::Action::verify: return inspectTieredPartition(context, principal, tiering, request);
     case tier::Action::collectGarbage:
       return tier::collectGarbage(tiering.context(), tiering.restoreSource(), request.validateOnly,
                                   static_cast<size_t>(std::max<int64_t>(request.offset, 1000)));

@@ -11,7 +11,10 @@ namespace {
 using TierObject = wire::TierResponse::TierObject;
 
 constexpr Duration kVerifyStep = 1s;
+// A step looks at the time after each round. A round has some chunks of one object, or several small objects.
 constexpr ptrdiff_t kVerifyChunksAtOnce = 8;
+constexpr size_t kVerifyObjectsAtOnce = 8;
+constexpr uint64_t kVerifyObjectBytesAtOnce = 32_MiB;
 
 TierObject describeObject(const ObjectEntry& object) {
   return {.key = object.bytes > 0 ? object.logKey() : object.metaKey(),
@@ -35,11 +38,14 @@ Co<Result<ManifestRef>> loadPresentManifest(StoreClient& store, controller::Meta
 
 class Verification {
  public:
-  Verification(StoreClient& store, controller::MetadataFeed& feed, TopicIdPartition id)
-      : store_(store), feed_(feed), id_(id), deadline_(store.shard().now() + kVerifyStep) {}
+  Verification(WorkContext& context, controller::MetadataFeed& feed, TopicIdPartition id)
+      : store_(context.store), slots_(context.verifications), feed_(feed), id_(id) {}
 
   Co<Result<wire::TierResponse>> run(Offset from) {
+    const Instant began = store_.shard().now();
     const Result<ManifestRef> loaded = co_await loadPresentManifest(store_, feed_, id_, nullptr);
+    // Each step loads the manifest again, which must remain a small part of the step however long the manifest is.
+    deadline_ = began + std::max<Duration>(kVerifyStep, 5 * (store_.shard().now() - began));
     const metadata::TierHeadRef head = feed_.image()->tierHead(id_);
     const TierObject whole{.firstOffset = head->start.value(), .endOffset = head->end.value()};
     if (!loaded) {
@@ -54,12 +60,14 @@ class Verification {
       const Result<Snapshot> snapshot = co_await loadSnapshot(store_, manifest_);
       if (!snapshot) outcome = co_await judge(whole, manifest_->snapshotKey(), snapshot.failure());
     }
+    const ptrdiff_t firstObject = std::ssize(response_.objects);
     next_ = std::max(from, head->start);
     while (outcome && manifest_->objectAt(next_) != nullptr) {
-      outcome = co_await verifyObject(*manifest_->objectAt(next_));
+      outcome = co_await verifyNextObjects();
       if (isOver()) break;
     }
     if (!outcome) co_return outcome.failure();
+    std::ranges::sort(response_.objects.begin() + firstObject, response_.objects.end(), {}, &TierObject::firstOffset);
     if (manifest_->objectAt(next_) != nullptr) response_.nextOffset = next_.value();
     co_return response_;
   }
@@ -68,10 +76,26 @@ class Verification {
   bool isOver() const { return store_.shard().now() >= deadline_; }
 
   // Moves next_ over what it has checked.
-  Co<Result<void>> verifyObject(ObjectEntry object) {
+  Co<Result<void>> verifyNextObjects() {
+    const Offset from = next_;
+    std::vector<const ObjectEntry*> objects;
+    for (uint64_t bytes = 0; objects.size() < kVerifyObjectsAtOnce && manifest_->objectAt(next_) != nullptr;) {
+      const ObjectEntry* object = manifest_->objectAt(next_);
+      bytes += object->bytes;
+      if (!objects.empty() && bytes > kVerifyObjectBytesAtOnce) break;
+      objects.push_back(object);
+      next_ = object->offsets.end;
+    }
+    auto verifyOne = [&](size_t i) { return verifyObject(*objects[i], from, objects.size() == 1); };
+    co_return co_await inParallel(objects.size(), verifyOne);
+  }
+
+  // With `mayPause`, it can end within the object, and then moves next_ back to there.
+  Co<Result<void>> verifyObject(ObjectEntry object, Offset from, bool mayPause) {
     TierObject checked = describeObject(object);
-    const Offset from = std::exchange(next_, object.offsets.end);
+    Loan slot = co_await slots_.borrow(1);
     const Result<ObjectMeta> meta = co_await loadMeta(store_, object);
+    slot = {};
     if (!meta) co_return co_await judge(checked, object.metaKey(), meta.failure());
     checked.bytes = 0;
     auto chunk = std::ranges::upper_bound(meta->chunks, from, {}, &Chunk::end);
@@ -82,7 +106,7 @@ class Verification {
       if (!verified) co_return co_await judge(checked, object.logKey(), verified.failure());
       for (const Chunk& each : some) checked.bytes += each.bytes;
       chunk += std::ssize(some);
-      if (chunk == meta->chunks.end() || !isOver()) continue;
+      if (chunk == meta->chunks.end() || !mayPause || !isOver()) continue;
       next_ = some.back().end;
       break;
     }
@@ -91,6 +115,7 @@ class Verification {
   }
 
   Co<Result<void>> verifyChunk(std::string key, Chunk chunk) {
+    const Loan slot = co_await slots_.borrow(1);
     Result<Buffer> bytes = co_await loadChunk(store_, key, chunk);
     if (!bytes) co_return bytes.failure();
     auto job = [bytes = std::move(*bytes), end = chunk.end] { return indexChunk(bytes, end); };
@@ -104,7 +129,8 @@ class Verification {
     if (why.error == Error::kafkaStorageError) co_return why;
     const Result<ManifestRef> present = co_await loadPresentManifest(store_, feed_, id_, manifest_);
     if (!present) co_return present.failure();
-    if (*present && (*present)->keys().contains(key)) addProblem(std::move(object), std::move(key), why);
+    const bool isNeeded = *present == manifest_ || (*present && (*present)->keys().contains(key));
+    if (isNeeded) addProblem(std::move(object), std::move(key), why);
     co_return Result<void>();
   }
 
@@ -116,9 +142,10 @@ class Verification {
   }
 
   StoreClient& store_;
+  Account& slots_;
   controller::MetadataFeed& feed_;
   const TopicIdPartition id_;
-  const Instant deadline_;
+  Instant deadline_;
   ManifestRef manifest_;
   Offset next_;
   wire::TierResponse response_;
@@ -138,9 +165,9 @@ Co<Result<wire::TierResponse>> listObjects(StoreClient& store, controller::Metad
   co_return response;
 }
 
-Co<Result<wire::TierResponse>> verifyObjects(StoreClient& store, controller::MetadataFeed& feed, TopicIdPartition id,
+Co<Result<wire::TierResponse>> verifyObjects(WorkContext& context, controller::MetadataFeed& feed, TopicIdPartition id,
                                              Offset from) {
-  Verification verification(store, feed, id);
+  Verification verification(context, feed, id);
   co_return co_await verification.run(from);
 }
 

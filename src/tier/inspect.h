@@ -2,7 +2,7 @@
 // serve them. actions.h describes the responses.
 #pragma once
 #include "controller/metadata_feed.h"
-#include "tier/store_client.h"
+#include "tier/work_context.h"
 #include "wire/tier_response.h"
 
 namespace mq::tier {
@@ -10,7 +10,7 @@ namespace mq::tier {
 Co<Result<wire::TierResponse>> listObjects(StoreClient& store, controller::MetadataFeed& feed, TopicIdPartition id);
 
 // Downloads and checks the partition's objects from an offset on, for about a second.
-Co<Result<wire::TierResponse>> verifyObjects(StoreClient& store, controller::MetadataFeed& feed, TopicIdPartition id,
+Co<Result<wire::TierResponse>> verifyObjects(WorkContext& context, controller::MetadataFeed& feed, TopicIdPartition id,
                                              Offset from);
 
 }  // namespace mq::tier

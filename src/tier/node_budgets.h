@@ -17,7 +17,8 @@ struct NodeBudgets {
   Budget compactions{1};  // log.cleaner.threads
   Budget sweeps{6};
   Budget proofs{8};
-  Budget downloads{32};  // of chunks; each holds its chunk in memory
+  Budget downloads{32};     // of chunks; each holds its chunk in memory
+  Budget verifications{8};  // the same for `mq tier verify`, which leaves download threads to the consumers
   Budget cacheBytes{0};
   Budget readAheadBytes{0};  // a part of those
 

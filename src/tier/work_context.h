@@ -22,6 +22,7 @@ struct WorkContext {
   Account compactions{budgets.compactions, &store.shard()};
   Account sweeps{budgets.sweeps, &store.shard()};
   Account proofs{budgets.proofs, &store.shard()};
+  Account verifications{budgets.verifications, &store.shard()};
   Instant lastPatrol = {};  // the latest turn that a leader has reserved
   Adoptions adoptions{store, settings};
 

@@ -5,6 +5,7 @@ import hashlib
 import json
 import shutil
 import subprocess
+import threading
 import time
 
 from support import records
@@ -13,7 +14,7 @@ from support.node import MQ, Node
 from support.quorum import Quorum
 from support.s3 import CUT, SLOW_DOWN, Bucket, Response, error
 from support.tier_s3 import EARLIEST, EARLIEST_LOCAL, LATEST, TIERED, digest, flags, has_stored, is_only_remote, offset
-from support.tiered import STORAGE_ERROR, erase, send
+from support.tiered import STORAGE_ERROR, erase, rows, send
 from support.wire import eventually
 
 
@@ -43,6 +44,50 @@ def assert_no_orphans(node):
     """`mq tier gc` would delete nothing, and `mq tier verify` misses nothing."""
     assert eventually(lambda: node.mq("tier", "gc", "--dry-run", "-J").stdout == "", 60, 0.3), node.mq("tier", "gc", "--dry-run").stdout
     node.mq("tier", "verify")
+
+
+def most_reads_at_once(bucket, node, word, *command):
+    """Of the objects with the word in their keys. The store holds them back until it has four such requests."""
+    lock, enough, reads = threading.Lock(), threading.Event(), {"open": 0, "most": 0}
+
+    def hold(request):
+        if request.method != "GET" or word not in request.path:
+            return None
+        with lock:
+            reads["open"] += 1
+            reads["most"] = max(reads.values())
+        if reads["most"] < 4:
+            enough.wait(9)
+        enough.set()
+        response = bucket.forward(request)
+        with lock:
+            reads["open"] -= 1
+        return response
+
+    bucket.fault = hold
+    node.mq(*command)
+    bucket.fault = None
+    return reads["most"]
+
+
+def test_verify_and_list_read_several_partitions_and_objects_at_once():
+    rare_patrols = {"remote_log_manager_task_interval_ms": 1000, "shards": 1}  # a leader reads a manifest every 5 s
+    with Bucket() as bucket, node_on(bucket, remote_log_object_bytes=1024, **rare_patrols) as node:
+        node.mq("topic", "create", "wide", "-p", "12", *TIERED)
+        node.mq("produce", "wide", "-K", " ", input="".join(f"{key} v\n" for key in range(200)))
+        fill(node, "long", lines(10_000))
+        assert eventually(lambda: all(is_only_remote(node, "wide", partition) for partition in range(12)), 60)
+        most = [most_reads_at_once(bucket, node, "manifest", "tier", "list", "wide"),
+                most_reads_at_once(bucket, node, ".log", "tier", "verify", "wide"),
+                most_reads_at_once(bucket, node, ".meta", "tier", "verify", "long"),
+                most_reads_at_once(bucket, node, ".log", "tier", "verify")]
+        assert all(4 <= count <= 9 for count in most), most  # the budget of eight, and a leader's patrol
+
+        listed = rows(node, "tier", "list")
+        partitions = [("long", 0), *(("wide", partition) for partition in range(12))]
+        sizes = [[row["bytes"] for row in listed if (row["topic"], row["partition"]) == name] for name in partitions]
+        assert [(row["topic"], row["partition"], row["objects"], row["bytes"]) for row in rows(node, "tier", "verify")] == [
+            (*name, len(each), sum(each)) for name, each in zip(partitions, sizes, strict=True)]
 
 
 # --- a cluster is lost

@@ -105,10 +105,18 @@ int runTierList(const Arguments& arguments) {
   TierClient tiers(arguments);
   Table table({"TOPIC", "PARTITION", "START", "END", "BYTES", "MAX TIME", "KEY"}, {false, true, true, true, true});
   StepProgress progress;
-  for (const TierPartition& row : selectedTiers(tiers.client(), arguments)) {
-    const std::string name = fmt::format("{}-{}", row.topic, row.partition);
-    progress.show("listing " + name);
-    const auto listed = tiers.require(tier::Action::list, {.topic = row.topic, .partition = row.partition}, name);
+  const std::vector<TierPartition> rows = selectedTiers(tiers.client(), arguments);
+  std::map<size_t, wire::TierResponse> listings;
+  const auto showProgress = [&] {
+    progress.show(fmt::format("listed {} of {}", listings.size(), counted(rows.size(), "partition")));
+  };
+  showProgress();
+  tiers.inspect(tier::Action::list, rows, "list", [&](size_t index, wire::TierResponse listed) {
+    listings[index] = std::move(listed);
+    showProgress();
+  });
+  for (const auto& [index, listed] : listings) {
+    const TierPartition& row = rows[index];
     for (const auto& object : listed.objects) {
       table.row({row.topic, std::to_string(row.partition), numberCell(object.firstOffset), numberCell(object.endOffset),
                  bytesCell(arguments, object.bytes), isoTime(object.maxTimestamp), object.key});
@@ -126,31 +134,35 @@ int runTierVerify(const Arguments& arguments) {
   std::vector<std::string> head = {"TOPIC", "PARTITION", "OBJECTS", "BYTES", "MISSING", "DAMAGED"};
   Table table(head, {false, true, true, true, true, true});
   StepProgress progress;
+  struct Totals {
+    int64_t objects = 0, bytes = 0, missing = 0, damaged = 0;
+    std::string lastKey;  // a large object takes several requests
+  };
+  std::vector<Totals> totals(rows.size());
   bool isIntact = true;
-  for (const TierPartition& row : rows) {
-    const std::string name = fmt::format("{}-{}", row.topic, row.partition);
-    std::map<std::string, std::string> states;  // by key; a large object takes several requests
-    int64_t bytes = 0;
-    wire::TierRequest request{.topic = row.topic, .partition = row.partition, .offset = -1};
-    do {
-      progress.show(fmt::format("verified {} of {}; now {}", humanBytes(done), humanBytes(total), name));
-      const wire::TierResponse step = tiers.require(tier::Action::verify, request, "cannot verify " + name);
-      for (const auto& object : step.objects) {
-        states[object.key] = object.state;
-        done += static_cast<uint64_t>(object.bytes);
-        bytes += object.bytes;
-        if (object.state == tier::kObjectOk) continue;
-        isIntact = false;
-        progress.clear();
-        printNote("{}, offsets {} to {}: {}", name, object.firstOffset, object.endOffset - 1, object.problem);
-      }
-      request.offset = step.nextOffset;
-    } while (request.offset >= 0);
-    const auto count = [&](std::string_view state) {
-      return std::to_string(std::ranges::count_if(states, [&](const auto& item) { return item.second == state; }));
-    };
-    table.row({row.topic, std::to_string(row.partition), std::to_string(states.size()), bytesCell(arguments, bytes),
-               count(tier::kObjectMissing), count(tier::kObjectDamaged)});
+  const auto showProgress = [&] {
+    progress.show(fmt::format("verified {} of {}", humanBytes(done), humanBytes(total)));
+  };
+  showProgress();
+  tiers.inspect(tier::Action::verify, rows, "verify", [&](size_t index, const wire::TierResponse& step) {
+    Totals& sum = totals[index];
+    for (const auto& object : step.objects) {
+      sum.objects += std::exchange(sum.lastKey, object.key) != object.key ? 1 : 0;
+      sum.bytes += object.bytes;
+      done += static_cast<uint64_t>(object.bytes);
+      if (object.state == tier::kObjectOk) continue;
+      ++(object.state == tier::kObjectMissing ? sum.missing : sum.damaged);
+      isIntact = false;
+      progress.clear();
+      printNote("{}-{}, offsets {} to {}: {}", rows[index].topic, rows[index].partition, object.firstOffset,
+                object.endOffset - 1, object.problem);
+    }
+    showProgress();
+  });
+  for (size_t i = 0; i < rows.size(); ++i) {
+    table.row({rows[i].topic, std::to_string(rows[i].partition), std::to_string(totals[i].objects),
+               bytesCell(arguments, totals[i].bytes), std::to_string(totals[i].missing),
+               std::to_string(totals[i].damaged)});
   }
   progress.clear();
   printTable(table, arguments);

@@ -1,6 +1,9 @@
 #include "cli/admin/tier_client.h"
 
+#include <atomic>
 #include <cstdio>
+#include <future>
+#include <mutex>
 
 #include "cli/output.h"
 
@@ -8,12 +11,19 @@ namespace mq::cli {
 namespace {
 
 constexpr std::chrono::minutes kStoreRequestTimeout{15};
+constexpr size_t kInspectionConnections = 8;  // a broker serves the requests of one connection in a row
 constexpr std::chrono::seconds kProgressLineInterval{5};
 
 ClientOptions patientOptions(const Arguments& arguments) {
   ClientOptions options = clientOptions(arguments);
   if (!arguments.has("request-timeout")) options.timeout = kStoreRequestTimeout;
   return options;
+}
+
+wire::TierResponse sendTierRequest(Client& client, tier::Action action, wire::TierRequest request, int32_t broker) {
+  request.action = std::to_underlying(action);
+  request.timeoutMs = client.brokerTimeoutMs();
+  return client.call(request, broker);
 }
 
 }  // namespace
@@ -29,15 +39,43 @@ TierClient::TierClient(const Arguments& arguments)
 }
 
 wire::TierResponse TierClient::send(tier::Action action, wire::TierRequest request, int32_t broker) {
-  request.action = std::to_underlying(action);
-  request.timeoutMs = patient_.brokerTimeoutMs();
-  return patient_.call(request, broker);
+  return sendTierRequest(patient_, action, std::move(request), broker);
 }
 
 wire::TierResponse TierClient::require(tier::Action action, wire::TierRequest request, std::string_view what) {
   wire::TierResponse response = send(action, std::move(request));
   failOnError(what, response.errorCode, response.errorMessage);
   return response;
+}
+
+void TierClient::inspect(tier::Action action, std::span<const wire::TierResponse::TierPartition> partitions,
+                         std::string_view verb, const std::function<void(size_t, wire::TierResponse)>& take) {
+  std::mutex mutex;
+  std::atomic<size_t> next = 0;
+  std::atomic<bool> hasFailed = false;
+  const auto inspectOne = [&](Client& client, size_t index) {
+    wire::TierRequest request{.topic = partitions[index].topic, .partition = partitions[index].partition, .offset = -1};
+    do {
+      wire::TierResponse step = sendTierRequest(client, action, request, Client::kAnyBroker);
+      failOnError(fmt::format("cannot {} {}-{}", verb, request.topic, request.partition), step.errorCode,
+                  step.errorMessage);
+      request.offset = step.nextOffset;
+      const std::scoped_lock lock(mutex);
+      take(index, std::move(step));
+    } while (request.offset >= 0 && !hasFailed);
+  };
+  const auto work = [&, options = patient_.options()] {
+    try {
+      Client client(options);
+      for (size_t index = next++; index < partitions.size() && !hasFailed; index = next++) inspectOne(client, index);
+    } catch (...) {
+      hasFailed = true;
+      throw;
+    }
+  };
+  std::vector<std::future<void>> workers(std::min(partitions.size(), kInspectionConnections));
+  for (std::future<void>& worker : workers) worker = std::async(std::launch::async | std::launch::deferred, work);
+  for (std::future<void>& worker : workers) worker.get();
 }
 
 StepProgress::StepProgress() : printed_(std::chrono::steady_clock::now()) {}

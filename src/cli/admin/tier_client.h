@@ -1,6 +1,8 @@
 // What the `mq tier` commands share: the Tier request, and progress on stderr.
 #pragma once
 #include <chrono>
+#include <functional>
+#include <span>
 
 #include "cli/client/client.h"
 #include "tier/actions.h"
@@ -19,6 +21,10 @@ class TierClient {
   wire::TierResponse send(tier::Action action, wire::TierRequest request, int32_t broker = Client::kAnyBroker);
   // Ends the command with "WHAT: " and the broker's message if the request fails.
   wire::TierResponse require(tier::Action action, wire::TierRequest request, std::string_view what);
+  // Lists or verifies the partitions, several at once. `take` gets each response with the index of its partition, and
+  // runs for one at a time. A failure ends the command with "cannot VERB TOPIC-PARTITION: ".
+  void inspect(tier::Action action, std::span<const wire::TierResponse::TierPartition> partitions,
+               std::string_view verb, const std::function<void(size_t, wire::TierResponse)>& take);
 
  private:
   Client quick_, patient_;
