@@ -1,6 +1,9 @@
 #include "formats/json_tree.h"
 
+#include <algorithm>
 #include <set>
+
+#include <simdjson.h>
 
 #include "base/escape.h"
 #include "formats/json_error.h"
@@ -58,9 +61,55 @@ class LimitCheck final : public nlohmann::json_sax<Json> {
   std::string problem_;
 };
 
+// Returns false if the value passes a limit or repeats a name. `left` has what remains of the limits.
+bool copyElement(simdjson::dom::element element, JsonLimits& left, Json& into) {
+  using enum simdjson::dom::element_type;
+  if (left.valuesMax-- == 0) return false;
+  switch (element.type()) {
+    case STRING: into = element.get_string().value_unsafe(); return true;
+    case BOOL: into = element.get_bool().value_unsafe(); return true;
+    case DOUBLE: into = element.get_double().value_unsafe(); return true;
+    case NULL_VALUE: return true;
+    case INT64:
+    case UINT64:
+      into = element.is_uint64() ? Json(element.get_uint64().value_unsafe()) : Json(element.get_int64().value_unsafe());
+      return true;
+    default: break;
+  }
+  if (left.depthMax-- == 0) return false;
+  if (simdjson::dom::array items; !element.get(items)) {
+    into = Json::array();
+    for (const simdjson::dom::element item : items)
+      if (!copyElement(item, left, into.emplace_back())) return false;
+  } else {
+    into = Json::object();
+    const simdjson::dom::object members = element.get_object().value_unsafe();
+    for (const auto [name, member] : members) {
+      const auto [place, isNew] = into.get_ref<Json::object_t&>().try_emplace(std::string(name));
+      if (!isNew || !copyElement(member, left, place->second)) return false;
+    }
+  }
+  ++left.depthMax;
+  return true;
+}
+
+// simdjson is several times as fast, but names no errors, and indexes the whole text before any limit can stop it.
+// So it gets only texts of a bounded size, and nlohmann's parser decides about all that it does not accept.
+bool parseQuickly(std::string_view text, JsonLimits limits, Json& into) {
+  constexpr size_t kBytesMax = 16_MiB;
+  constexpr ptrdiff_t kValuesMax = 500'000;
+  const auto mayBeginValue = [](char byte) { return byte == ',' || byte == '[' || byte == '{'; };
+  if (text.empty() || text.size() > kBytesMax || text.contains('\0')) return false;
+  if (std::ssize(text) > kValuesMax && std::ranges::count_if(text, mayBeginValue) > kValuesMax) return false;
+  simdjson::dom::parser parser;
+  simdjson::dom::element root;
+  return !parser.parse(text.data(), text.size()).get(root) && copyElement(root, limits, into);
+}
+
 }  // namespace
 
 Result<Json> parseJson(std::string_view text, JsonLimits limits) {
+  if (Json value; parseQuickly(text, limits, value)) return Result<Json>(std::in_place, std::move(value));
   LimitCheck check(limits);
   // The library takes a NUL for the end of the text, and would ignore what follows.
   if (!text.contains('\0') && Json::sax_parse(text, static_cast<nlohmann::json_sax<Json>*>(&check)))
