@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/escape.h"
+#include "base/types.h"
 #include "formats/base64.h"
 #include "formats/json_error.h"
 #include "formats/simdjson_errors.h"
@@ -249,18 +250,22 @@ bool isUtf8(Bytes bytes) { return bytes.empty() || simdjson::validate_utf8(asTex
 
 void RecordJson::appendString(std::string& into, std::string_view text, JsonEscapes escapes) {
   simdjson::internal::mini_formatter& formatter = buffers_->formatter;
-  formatter.clear();
-  formatter.string(text);
+  constexpr size_t kPieceBytes = 64_KiB;  // so that the formatter holds no copy of a large text
   size_t at = into.size();
-  std::string_view quoted = formatter.str();
-  if (escapes != JsonEscapes::kcat) {
+  into += '"';
+  for (size_t from = 0; from < text.size(); from += kPieceBytes) {
+    formatter.clear();
+    formatter.string(text.substr(from, kPieceBytes));
+    std::string_view piece = formatter.str();
+    piece = piece.substr(1, piece.size() - 2);  // without the quotes
     // JSON allows DEL as it is, but it is a control character on a terminal.
-    for (size_t del = 0; (del = quoted.find('\x7f')) != quoted.npos; quoted.remove_prefix(del + 1))
-      into.append(quoted.substr(0, del)).append("\\u007f");
-    into += quoted;
-    return;
+    for (size_t del = 0; escapes != JsonEscapes::kcat && (del = piece.find('\x7f')) != piece.npos;
+         piece.remove_prefix(del + 1))
+      into.append(piece.substr(0, del)).append("\\u007f");
+    into += piece;
   }
-  into += quoted;
+  into += '"';
+  if (escapes != JsonEscapes::kcat) return;
   for (; (at = into.find('\\', at)) != into.npos; at += 2) {
     if (into[at + 1] == 'u') into[at + 5] = static_cast<char>(std::toupper(into[at + 5]));  // the last digit
   }
