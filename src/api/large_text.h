@@ -11,8 +11,9 @@ inline constexpr size_t kLargeTextBytes = 2_MiB;
 
 // An empty string with room for `bytes`. Allocators keep freed blocks of up to 32 MiB, outside of every budget.
 // So a large text gets a larger block, which goes back to the system. Its unused pages cost no memory.
-inline std::string textWithRoom(size_t bytes) {
-  std::string text;
+template <class Text = std::string>
+Text textWithRoom(size_t bytes) {
+  Text text;
   text.reserve(bytes < kLargeTextBytes ? bytes : std::max<size_t>(bytes, 33_MiB));
   return text;
 }

@@ -6,6 +6,7 @@
 
 #include <fmt/ranges.h>
 
+#include "api/json_text.h"
 #include "api/mismatch.h"
 #include "base/escape.h"
 #include "base/wording.h"
@@ -50,8 +51,8 @@ Checked checkText(const Type& type, const Json& value) {
   const auto& text = value.get_ref<const std::string&>();
   if (!type.choices.empty()) {
     std::vector<std::string_view> choices;
-    for (const auto choice : std::views::split(type.choices, '|')) choices.emplace_back(choice.begin(), choice.end());
-    if (std::ranges::find(choices, text) != choices.end()) return {};
+    for (const auto choice : std::views::split(type.choices, '|'))
+      if (choices.emplace_back(choice.begin(), choice.end()) == text) return {};
     return Mismatch{fmt::format("must be one of '{}', but it is {}", fmt::join(choices, "', '"), quoteShort(text))};
   }
   const auto bytes = static_cast<int64_t>(text.size());
@@ -64,6 +65,7 @@ Checked checkValue(const Type& type, const Json& value);
 
 Checked checkObject(std::span<const Field> fields, const Json& value) {
   if (!value.is_object()) return wrongType("an object", value);
+  auto missing = std::ranges::count_if(fields, &Field::isRequired);
   for (const auto& member : value.get_ref<const Json::object_t&>()) {
     const auto field = std::ranges::find(fields, member.first, &Field::name);
     if (field == fields.end()) {
@@ -74,7 +76,9 @@ Checked checkObject(std::span<const Field> fields, const Json& value) {
                                    : fmt::format("is not known. The fields are {}", fmt::join(known, ", "))});
     }
     if (Checked wrong = checkValue(field->type, member.second)) return within(field->name, std::move(*wrong));
+    missing -= field->isRequired ? 1 : 0;
   }
+  if (missing == 0) return {};
   for (const Field& field : fields)
     if (field.isRequired && !value.contains(field.name)) return within(field.name, {"is required"});
   return {};
@@ -86,7 +90,7 @@ Checked checkItem(const Type& type, const Json& value) {
     case Type::Kind::number: return value.is_number() ? Checked() : wrongType("a number", value);
     case Type::Kind::integer: return checkInteger(type, value);
     case Type::Kind::text: return checkText(type, value);
-    case Type::Kind::object: return checkObject(type.fields(), value);
+    case Type::Kind::object: return isFinishedJson(value) ? Checked() : checkObject(type.fields(), value);
     case Type::Kind::any: break;
   }
   return {};

@@ -2,6 +2,7 @@
 
 #include "admin/context.h"
 #include "api/event_search.h"
+#include "api/json_text.h"
 #include "api/partition_offsets.h"
 #include "api/placement.h"
 #include "api/quota_charge.h"
@@ -31,7 +32,7 @@ Co<Result<Json>> parseOffLoop(Shard& shard, std::string text) {
 }
 
 kj::Promise<std::string> textOffLoop(Shard& shard, Json value) {
-  return shard.run(Pool::compute, [value = std::move(value)] { return jsonText(value); });
+  return shard.run(Pool::compute, [value = std::move(value)] { return printedJson(value); });
 }
 
 Co<void> deliver(kj::Promise<Result<Json>> reply, kj::Own<kj::PromiseFulfiller<Result<Json>>> to) {
@@ -161,7 +162,7 @@ Reply Service::runOn(NodeId broker, const Route& route, security::Principal prin
                      .isOnlooker = principal.clientId == security::kOnlookerClientId};
   // Only a change has large arguments.
   if (route.method == Method::get)
-    call.arguments = jsonText(arguments);
+    call.arguments = printedJson(arguments);
   else
     call.arguments = co_await textOffLoop(context_.shard(), std::move(arguments));
   Result<std::string> text = co_await options_.forward(broker, std::move(call), limit);

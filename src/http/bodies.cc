@@ -1,9 +1,9 @@
 #include "http/bodies.h"
 
 #include <algorithm>
-#include <sstream>
 
 #include "admin/context.h"
+#include "api/json_text.h"
 #include "api/large_text.h"
 #include "base/escape.h"
 #include "base/saturating.h"
@@ -25,21 +25,15 @@ constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 bool fitsInto(const Json& value, int64_t& room) {
   constexpr int64_t kValueBytes = 24;
   room -= kValueBytes + (value.is_string() ? std::ssize(value.get_ref<const std::string&>()) : 0);
+  if (value.is_binary()) room -= std::ssize(value.get_binary());
   if (!value.is_structured()) return room >= 0;
   return room >= 0 && std::all_of(value.begin(), value.end(), [&](const Json& item) { return fitsInto(item, room); });
 }
 
-// As jsonText(), without the copies of a growing string.
+// Avoids the copies of a growing string.
 std::string printLarge(const Json& value) {
-  if (int64_t room = api::kLargeTextBytes; fitsInto(value, room)) return api::jsonText(value);
-  try {
-    std::ostringstream text(api::textWithRoom(api::kLargeTextBytes));
-    text.exceptions(std::ios::badbit);
-    text << value;
-    return std::move(text).str();
-  } catch (const Json::type_error&) {
-    return api::jsonText(value);  // a stream cannot replace bytes that are not UTF-8
-  }
+  int64_t room = api::kLargeTextBytes;
+  return api::printedJson(value, api::textWithRoom(fitsInto(value, room) ? 0 : api::kLargeTextBytes));
 }
 
 std::unexpected<Problem> tooLarge(const config::HttpApiSettings& settings) {
@@ -140,7 +134,7 @@ Co<OrProblem<Json>> readArguments(admin::Context& context, const security::Princ
 
 kj::Promise<std::string> printJson(const api::RequestTime& account, Json value) {
   int64_t room = kSmallBytes;
-  if (fitsInto(value, room)) return api::jsonText(value);
+  if (fitsInto(value, room)) return api::printedJson(value);
   // The job also frees the value, which takes about as long as printing it.
   return account.run(Pool::compute,
                      [value = std::move(value)]() mutable { return printLarge(std::exchange(value, {})); });

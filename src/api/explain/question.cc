@@ -1,5 +1,6 @@
 #include "api/explain/question.h"
 
+#include "api/json_text.h"
 #include "base/escape.h"
 
 namespace mq::api {
@@ -21,7 +22,7 @@ Co<Result<std::string>> runAskedRoute(Service& service, const Route& route, secu
   if (const Result<void> taken = slot.take(1); !taken) co_return taken.failure();
   const Result<Json> result = co_await service.call(route, std::move(principal), std::move(arguments));
   if (!result) co_return result.failure();
-  co_return jsonText(*result);
+  co_return printedJson(*result);
 }
 
 Result<Json> askedRouteArguments(const wire::ExplainRequest& question) {
