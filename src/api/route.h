@@ -83,6 +83,8 @@ class EventSink {
   virtual kj::Promise<void> open() = 0;
   // `id`, if given, comes back as the argument `cursor` when a browser reconnects.
   virtual kj::Promise<void> send(std::string_view event, Json data, std::string id = {}) = 0;
+  // The same for finished JSON text. The event may wait for the next send(), so that many leave in one write.
+  virtual kj::Promise<void> queue(std::string_view event, std::string json, std::string_view id = {}) = 0;
 };
 
 // Where the result of a read goes. Both outlive the call.
@@ -104,7 +106,7 @@ struct Call {
   Service& service;
   admin::Context& context;
   const security::Principal principal;
-  const Json arguments;         // checked, with their fallbacks
+  Json arguments;               // checked, with their fallbacks; the handler may move a large one away
   EventSink* events = nullptr;  // null: the client wants one JSON response
   Budget::Share& memory;        // counts the records that are read and not yet sent
 

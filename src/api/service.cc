@@ -7,6 +7,7 @@
 #include "api/placement.h"
 #include "api/quota_charge.h"
 #include "api/record_times.h"
+#include "api/records/timestamp_cache.h"
 #include "api/sorted_page.h"
 #include "base/escape.h"
 #include "base/wording.h"
@@ -55,7 +56,10 @@ Failure noSuchRoute(NodeId broker, std::string_view name) {
 }  // namespace
 
 Service::Service(admin::Context& context, ServiceOptions options)
-    : context_(context), options_(std::move(options)), changes_(context.shard().log(), "api") {
+    : context_(context),
+      options_(std::move(options)),
+      timestamps_(std::make_unique<TimestampCache>()),
+      changes_(context.shard().log(), "api") {
   monitor::LeaderSource leaders{
       .offsets = [this](std::vector<TopicPartition> partitions) { return gatherOffsets(*this, std::move(partitions)); },
       .times = [this](std::vector<RecordPlace> places,

@@ -39,6 +39,8 @@ namespace mq::api {
 
 using monitor::ClientConnection, monitor::ClientHistory, monitor::EventStore, monitor::GroupWatch, monitor::Sampler;
 
+class TimestampCache;
+
 struct ServiceOptions {
   // Sends a call to another broker, and is never rejected. Null: the node has no cluster.
   std::function<kj::Promise<Result<std::string>>(NodeId, peer::ApiCall, Duration limit)> forward = nullptr;
@@ -89,6 +91,7 @@ class Service {
   Sampler& sampler() const { return *options_.sampler; }
   monitor::ResourceWatch& resources() const { return *options_.resources; }
   Budgets& budgets() { return budgets_; }
+  TimestampCache& timestamps() const { return *timestamps_; }
   GroupWatch& groups() const { return *groups_; }
   link::CutoverJobs& cutoverJobs() const { return *cutoverJobs_; }
   const ServiceOptions& options() const { return options_; }
@@ -107,6 +110,7 @@ class Service {
   std::map<NodeId, size_t> copiesInFlight_;
   Instant nextCountAt_ = Instant::min();
   Budgets budgets_;
+  const std::unique_ptr<TimestampCache> timestamps_;
   kj::Canceler calls_;
   std::unique_ptr<GroupWatch> groups_;
   std::unique_ptr<link::CutoverJobs> cutoverJobs_;

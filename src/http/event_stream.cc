@@ -1,12 +1,12 @@
 #include "http/event_stream.h"
 
-#include "base/escape.h"
 #include "http/bodies.h"
 
 namespace mq::http {
 namespace {
 
 constexpr Duration kKeepAliveInterval = 15s;
+constexpr size_t kQueuedBytesMax = 60_KiB;  // with the last event, usually one write of the connection
 
 }  // namespace
 
@@ -22,11 +22,26 @@ kj::Promise<void> EventStream::send(std::string_view event, api::Json data, std:
 }
 
 Co<void> EventStream::sendEvent(std::string event, api::Json data, std::string id) {
-  std::string text = co_await printJson(time_, std::move(data));
-  const std::string idLine = id.empty() ? "" : fmt::format("id: {}\n", escapeText(id));
-  text.insert(0, fmt::format("event: {}\n{}data: ", event, idLine))
-      .append("\n\n");  // in place, because it may be large
-  co_await enqueue(std::move(text));
+  std::string json = co_await printJson(time_, std::move(data));
+  append(event, std::move(json), id);
+  co_await enqueue(std::exchange(queued_, {}));
+}
+
+kj::Promise<void> EventStream::queue(std::string_view event, std::string json, std::string_view id) {
+  append(event, std::move(json), id);
+  if (queued_.size() < kQueuedBytesMax) return kj::READY_NOW;
+  return enqueue(std::exchange(queued_, {}));
+}
+
+void EventStream::append(std::string_view event, std::string json, std::string_view id) {
+  queued_.append("event: ").append(event);
+  if (!id.empty()) queued_.append("\nid: ").append(id);  // a cursor, which has no line break
+  queued_ += "\ndata: ";
+  if (json.size() < kQueuedBytesMax)
+    queued_ += json;
+  else
+    queued_ = std::move(json.insert(0, queued_));  // in place, because it may be very large
+  queued_ += "\n\n";
 }
 
 Co<void> EventStream::keepAlive() {

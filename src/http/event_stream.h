@@ -17,6 +17,7 @@ class EventStream final : public api::EventSink {
 
   kj::Promise<void> open() override;
   kj::Promise<void> send(std::string_view event, api::Json data, std::string id = {}) override;
+  kj::Promise<void> queue(std::string_view event, std::string json, std::string_view id = {}) override;
 
   bool isOpen() const { return isOpen_; }
   // Sends comments, so that proxies keep a quiet stream open. Never resolves.
@@ -24,6 +25,7 @@ class EventStream final : public api::EventSink {
 
  private:
   Co<void> sendEvent(std::string event, api::Json data, std::string id);
+  void append(std::string_view event, std::string json, std::string_view id);
   // Writes stay in order, and a caller that is cancelled leaves no half event.
   kj::Promise<void> enqueue(std::string text);
   Co<void> writeAfter(kj::Promise<void> earlier, std::string text);
@@ -32,6 +34,7 @@ class EventStream final : public api::EventSink {
   Exchange& exchange_;
   const Answer head_;
   bool isOpen_ = false;
+  std::string queued_;  // whole events
   kj::ForkedPromise<void> written_;
 };
 

@@ -46,7 +46,7 @@ Reply readAt(Call& call, AskedRecord place, bool isCommittedOnly) {
   while (call.context.shard().now() < deadline) {
     std::vector<Scanned> scanned = co_await reader.scan(range);
     if (const std::optional<Failure> failed = reader.overallFailure()) co_return *failed;
-    if (!scanned.front().records.empty()) co_return std::move(scanned.front().records.front().json);
+    if (!scanned.front().records.empty()) co_return parseJson(scanned.front().records.front().text);
     if (scanned.front().next > place.offset) co_return Json();
   }
   co_return Failure(Error::requestTimedOut, "The leader did not read the record within 5 s.");

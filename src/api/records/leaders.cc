@@ -39,7 +39,8 @@ std::vector<LeaderCall> callLeaders(Call& call, const metadata::Topic& asked, co
     Json arguments = request.arguments;
     arguments["topic"] = asked.name;
     arguments["topic_id"] = asked.id.toString();
-    for (const size_t place : led) arguments["partitions"].push_back(request.partitions[place]);
+    Json& items = arguments["partitions"];
+    for (const size_t place : led) items.push_back(request.partitions[place]);
     calls.push_back({std::move(led), call.askBroker(leader, request.route, std::move(arguments), request.limit)});
   }
   return calls;

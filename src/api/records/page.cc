@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <deque>
+#include <queue>
 
 #include "api/records/partition_reader.h"
+#include "api/records/timestamp_cache.h"
+#include "api/service.h"
 #include "base/saturating.h"
 
 namespace mq::api {
@@ -26,8 +29,17 @@ struct InputBuffer {
   size_t bytes = 0;
   int64_t from = 0, to = 0;  // what is left to read: of the input, or of the window
   int64_t floor = 0;         // backward: where the next window ends
-  int64_t step = 0;          // the records of the next scan, or the offsets of the next window
+  int64_t step = 0;          // the records of the next scan, or the offsets of the next window; 0: not read yet
 };
+
+// The timestamp of an input's next record, and the input.
+using InputHead = std::pair<int64_t, size_t>;
+
+struct ComesLater {
+  bool isBackward;
+  bool operator()(const InputHead& a, const InputHead& b) const { return isBackward ? a < b : a > b; }
+};
+using InputQueue = std::priority_queue<InputHead, std::vector<InputHead>, ComesLater>;
 
 class PageMerge {
  public:
@@ -36,32 +48,53 @@ class PageMerge {
 
  private:
   bool isReady(const InputBuffer& buffer) const;
-  std::optional<size_t> nextInput() const;
+  bool hasUnread(size_t input) const;
+  void enlist(size_t input);
+  TimestampCache::Key cacheKey(size_t input) const;
+  void admitDeferred();
   std::vector<ScanRange> missingRanges();
   void add(size_t input, Scanned scanned);
   void failStalledInputs(Instant now);
   FoundRecord remove(InputBuffer& buffer, bool isNewest);
-  void take(size_t input);
+  void takeNext();
   void skipGap(size_t input);
 
   TopicReader& reader_;
   const bool isBackward_;
   const size_t limit_;
+  const size_t view_;                 // see TimestampCache::Key
   std::vector<InputBuffer> buffers_;  // by input
+  // An input that has records left is in one of these three.
+  InputQueue ready_;             // its next record is in its buffer
+  InputQueue deferred_;          // an earlier page has seen its next record, so it is read only when that is due
+  std::vector<size_t> missing_;  // it must be read before the merge can go on
   size_t bufferedBytes_ = 0, pageBytes_ = 0;
   std::vector<FoundRecord> page_;
 };
 
 PageMerge::PageMerge(TopicReader& reader, Direction direction, size_t limit)
-    : reader_(reader), isBackward_(direction == Direction::backward), limit_(limit), buffers_(reader.inputs().size()) {
-  const auto step = static_cast<int64_t>(std::min(limit, 2 * limit / buffers_.size() + 1));
+    : reader_(reader),
+      isBackward_(direction == Direction::backward),
+      limit_(limit),
+      view_(std::hash<std::string>()(
+          fmt::format("{} {} {}", isBackward_, reader.isCommittedOnly(), jsonText(reader.scanArguments)))),
+      buffers_(reader.inputs().size()),
+      ready_(ComesLater{isBackward_}),
+      deferred_(ComesLater{isBackward_}) {
+  const Instant now = reader.call().context.shard().now();
   for (size_t index = 0; index < buffers_.size(); ++index) {
     const InputPartition& input = reader.inputs()[index];
     if (input.failure || input.position == kNoPosition) continue;
+    InputBuffer& buffer = buffers_[index];
     if (isBackward_)
-      buffers_[index] = {.floor = std::min(input.position, input.end), .step = step};
+      buffer.floor = std::min(input.position, input.end);
     else
-      buffers_[index] = {.from = input.position, .to = input.end, .step = step};
+      std::tie(buffer.from, buffer.to) = std::pair(input.position, input.end);
+    if (!hasUnread(index)) continue;
+    if (const std::optional<int64_t> timestamp = reader.call().service.timestamps().find(cacheKey(index), now))
+      deferred_.emplace(*timestamp, index);
+    else
+      missing_.push_back(index);
   }
 }
 
@@ -70,23 +103,25 @@ Co<std::vector<FoundRecord>> PageMerge::run() {
   const Instant deadline = shard.now() + kPageTimeMax;
   const uint64_t scannedMax = reader_.scannedBytes() + kPageScanBytesMax;
   while (page_.size() < limit_ && pageBytes_ < kPageBytesMax) {
-    const std::optional<size_t> next = nextInput();
-    const bool isCrowded = bufferedBytes_ >= kMergeBytesMax;
+    const bool hasNext = !ready_.empty(), isCrowded = bufferedBytes_ >= kMergeBytesMax;
     std::vector<ScanRange> ranges;
     // A window that is read in part would be lost, and the next page would begin with it again.
-    const bool hasTime = shard.now() < deadline || (page_.empty() && !next && bufferedBytes_ > 0);
-    if (hasTime && reader_.scannedBytes() < scannedMax && !(isCrowded && next)) ranges = missingRanges();
+    const bool hasTime = shard.now() < deadline || (page_.empty() && !hasNext && bufferedBytes_ > 0);
+    if (hasTime && reader_.scannedBytes() < scannedMax && !(isCrowded && hasNext)) ranges = missingRanges();
     if (ranges.empty()) {
-      if (!next) break;
-      take(*next);
+      if (!hasNext) break;
+      takeNext();
       continue;
     }
     if (isCrowded) ranges.resize(1);
     std::vector<Scanned> scanned = co_await reader_.scan(ranges);
     for (size_t i = 0; i < ranges.size(); ++i) add(ranges[i].input, std::move(scanned[i]));
+    for (const size_t input : std::exchange(missing_, {})) enlist(input);
     failStalledInputs(shard.now());
     reader_.call().memory.resize(std::max(kPageReservedBytes, bufferedBytes_ + pageBytes_));
   }
+  for (const Instant now = shard.now(); !ready_.empty(); ready_.pop())
+    reader_.call().service.timestamps().store(cacheKey(ready_.top().second), ready_.top().first, now);
   if (isBackward_) std::ranges::reverse(page_);
   co_return std::move(page_);
 }
@@ -95,31 +130,50 @@ bool PageMerge::isReady(const InputBuffer& buffer) const {
   return !buffer.records.empty() && (!isBackward_ || buffer.from >= buffer.to);
 }
 
-std::optional<size_t> PageMerge::nextInput() const {
-  std::optional<size_t> best;
-  for (size_t input = 0; input < buffers_.size(); ++input) {
-    if (!isReady(buffers_[input])) continue;
-    const std::deque<FoundRecord>&records = buffers_[input].records, &rival = buffers_[best.value_or(input)].records;
-    if (!best || (isBackward_ ? records.back().timestamp >= rival.back().timestamp
-                              : records.front().timestamp < rival.front().timestamp))
-      best = input;
+bool PageMerge::hasUnread(size_t input) const {
+  const InputBuffer& buffer = buffers_[input];
+  const InputPartition& partition = reader_.inputs()[input];
+  return !partition.failure && (buffer.from < buffer.to || (isBackward_ && buffer.floor > partition.start));
+}
+
+void PageMerge::enlist(size_t input) {
+  const InputBuffer& buffer = buffers_[input];
+  if (isReady(buffer))
+    ready_.emplace((isBackward_ ? buffer.records.back() : buffer.records.front()).timestamp, input);
+  else if (hasUnread(input))
+    missing_.push_back(input);
+}
+
+TimestampCache::Key PageMerge::cacheKey(size_t input) const {
+  const InputPartition& partition = reader_.inputs()[input];
+  return {view_, partition.partition, std::min(partition.position, partition.end), reader_.topic()->id};
+}
+
+// Once a deferred input is due, all that may reach the page are read together.
+void PageMerge::admitDeferred() {
+  if (deferred_.empty() || (!ready_.empty() && ComesLater{isBackward_}(deferred_.top(), ready_.top()))) return;
+  for (size_t count = page_.size(); count < limit_ && !deferred_.empty(); deferred_.pop()) {
+    if (!hasUnread(deferred_.top().second)) continue;
+    missing_.push_back(deferred_.top().second);
+    ++count;
   }
-  return best;
 }
 
 // Of the inputs that may have the next record, but have none ready.
 std::vector<ScanRange> PageMerge::missingRanges() {
+  std::erase_if(missing_, [this](size_t input) { return !hasUnread(input); });
+  admitDeferred();
   std::vector<ScanRange> ranges;
-  for (size_t index = 0; index < buffers_.size(); ++index) {
+  for (const size_t index : missing_) {
     InputBuffer& buffer = buffers_[index];
     const InputPartition& input = reader_.inputs()[index];
-    if (input.failure || isReady(buffer)) continue;
-    if (isBackward_ && buffer.from >= buffer.to && buffer.floor > input.start) {
+    // A little more than an even share, so that few inputs need a second scan.
+    if (buffer.step == 0) buffer.step = static_cast<int64_t>(std::min(limit_, limit_ * 5 / 4 / missing_.size() + 2));
+    if (buffer.from >= buffer.to) {
       buffer.to = buffer.floor;
       buffer.from = buffer.floor = std::max(input.start, buffer.floor - buffer.step);
       buffer.step = saturatingMul(buffer.step, 4);
     }
-    if (buffer.from >= buffer.to) continue;
     const size_t limit = isBackward_ ? kWindowScanLimit : std::min<size_t>(buffer.step, limit_ - page_.size());
     ranges.push_back({index, buffer.from, buffer.to, limit});
   }
@@ -131,23 +185,22 @@ void PageMerge::add(size_t input, Scanned scanned) {
   buffer.from = scanned.next;
   if (!isBackward_ && !scanned.records.empty()) buffer.step = saturatingMul(buffer.step, 4);
   for (FoundRecord& record : scanned.records) {
-    buffer.bytes += record.bytes;
-    bufferedBytes_ += record.bytes;
+    buffer.bytes += record.text.size();
+    bufferedBytes_ += record.text.size();
     buffer.records.push_back(std::move(record));
   }
   // A window keeps only as many of its newest records as fit on the page.
   while (isBackward_ && buffer.records.size() > 1 &&
-         (buffer.records.size() > limit_ || buffer.bytes - buffer.records.front().bytes >= kPageBytesMax))
+         (buffer.records.size() > limit_ || buffer.bytes - buffer.records.front().text.size() >= kPageBytesMax))
     buffer.floor = remove(buffer, false).offset + 1;
   skipGap(input);
 }
 
 void PageMerge::failStalledInputs(Instant now) {
-  const Duration limit = nextInput() || !page_.empty() ? kHeldForOrderMax : replica::kReadyWithin;
-  for (size_t index = 0; index < buffers_.size(); ++index) {
+  const Duration limit = !ready_.empty() || !page_.empty() ? kHeldForOrderMax : replica::kReadyWithin;
+  for (const size_t index : missing_) {
     InputPartition& input = reader_.inputs()[index];
-    const InputBuffer& buffer = buffers_[index];
-    if (!input.failure && !isReady(buffer) && input.pendingSince && now - *input.pendingSince >= limit)
+    if (input.pendingSince && now - *input.pendingSince >= limit)
       input.failure = notReadyFailure(reader_.topic()->name, input.partition);
   }
 }
@@ -155,16 +208,19 @@ void PageMerge::failStalledInputs(Instant now) {
 FoundRecord PageMerge::remove(InputBuffer& buffer, bool isNewest) {
   FoundRecord record = std::move(isNewest ? buffer.records.back() : buffer.records.front());
   isNewest ? buffer.records.pop_back() : buffer.records.pop_front();
-  buffer.bytes -= record.bytes;
-  bufferedBytes_ -= record.bytes;
+  buffer.bytes -= record.text.size();
+  bufferedBytes_ -= record.text.size();
   return record;
 }
 
-void PageMerge::take(size_t input) {
+void PageMerge::takeNext() {
+  const size_t input = ready_.top().second;
+  ready_.pop();
   const FoundRecord& record = page_.emplace_back(remove(buffers_[input], isBackward_));
-  pageBytes_ += record.bytes;
+  pageBytes_ += record.text.size();
   reader_.inputs()[input].position = isBackward_ ? record.offset : record.offset + 1;
   skipGap(input);
+  enlist(input);
 }
 
 // Moves the position over offsets that were read and have no record to show.

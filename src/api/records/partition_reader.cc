@@ -12,8 +12,14 @@
 
 namespace mq::api {
 
+struct FetchedSlice {
+  PartitionRead read;  // a copy, because a job may outlive its call
+  replica::Fetched slice;
+};
+
 // Turns fetched slices into records. Only `isInterrupted` is shared between the loop and a running job.
 struct SliceDecoder {
+  std::vector<ReadProgress> decodeInOrder(std::vector<FetchedSlice> slices, uint64_t bytesMax);
   ReadProgress decode(replica::Fetched slice, OffsetRange range, RecordVisitor& visitor);
   Result<bool> visitBatch(record::BatchView batch, OffsetRange range, RecordVisitor& visitor, ReadProgress& progress);
   Result<bool> isHidden(record::BatchView batch, record::AbortedFilter& filter);
@@ -29,9 +35,8 @@ struct SliceDecoder {
 
 namespace {
 
-// Slices grow, because a page often needs only a few records of a partition.
-constexpr uint32_t kFirstSliceBytes = 32_KiB;
 constexpr uint32_t kSliceBytesMax = 1_MiB;
+constexpr size_t kSlicesPerJobMax = 64;
 
 Failure unreadableAt(std::string_view topic, int32_t partition, Offset offset, Error error, std::string_view why) {
   return failure(error, "{}:{} cannot be read at offset {}: {}.", topic, partition, offset, why);
@@ -43,6 +48,28 @@ Failure notReadyFailure(std::string_view topic, int32_t partition) {
   return failure(Error::requestTimedOut,
                  "The records of {}:{} are still being loaded from disk or tiered storage. Try again.", topic,
                  partition);
+}
+
+bool PartitionRead::isDone() const {
+  return progress.next >= range.end || progress.failure || progress.isPending || isAtReadableEnd || visitor->isFull();
+}
+
+// Returns the progress in the first slices, and at least in one. It stops at a partition that needs another slice.
+std::vector<ReadProgress> SliceDecoder::decodeInOrder(std::vector<FetchedSlice> slices, uint64_t bytesMax) {
+  std::vector<ReadProgress> steps;
+  uint64_t bytes = 0;
+  for (auto& [read, slice] : slices) {
+    if (read.isDone()) break;
+    shown.partition = read.partition;
+    try {
+      read.progress = decode(std::move(slice), {read.progress.next, read.range.end}, *read.visitor);
+    } catch (const kj::Exception& reason) {
+      read.progress = {.next = read.progress.next, .failure = Failure(Error::kafkaStorageError, describe(reason))};
+    }
+    bytes += steps.emplace_back(read.progress).bytes;
+    if (!read.isDone() || bytes >= bytesMax || isInterrupted) break;
+  }
+  return steps;
 }
 
 ReadProgress SliceDecoder::decode(replica::Fetched slice, OffsetRange range, RecordVisitor& visitor) {
@@ -143,60 +170,83 @@ bool PartitionReader::isSpent() const {
   return throttle_ > 0s || bytesRead_ >= options_.bytesMax || decoder_->isInterrupted;
 }
 
-Co<ReadProgress> PartitionReader::read(int32_t partition, OffsetRange range, std::shared_ptr<RecordVisitor> visitor) {
-  ReadProgress progress{.next = range.first};
-  decoder_->shown.partition = partition;
+// While one slice is enough for each partition, more and more partitions share a job.
+Co<void> PartitionReader::read(std::span<PartitionRead> reads) {
   bool hasWaited = false;  // the record that was waited for is visited even if the budget is spent
-  for (uint32_t bytesMax = kFirstSliceBytes;
-       progress.next < range.end && !progress.failure && !visitor->isFull() && (hasWaited || !isSpent());
-       bytesMax = std::min(4 * bytesMax, kSliceBytesMax)) {
-    replica::Fetched slice = co_await fetch(partition, progress.next, bytesMax);
-    if (slice.error == Error::offsetOutOfRange && slice.logStart > progress.next) {
-      const Offset next = std::min(slice.logStart, range.end);
-      progress.deleted += next.value() - progress.next.value();
-      progress.next = next;
-      continue;
-    }
-    if (slice.error != Error::none)
-      progress.failure = unreadableAt(topic_->name, partition, progress.next, slice.error, meaningOf(slice.error));
-    progress.isPending = slice.isPending();
-    if (slice.length == 0 && !progress.failure && !progress.isPending) {  // a gap, up to the readable end
-      const Offset end = options_.isCommittedOnly ? slice.lastStableOffset : slice.highWatermark;
-      progress.next = std::clamp(end, progress.next, range.end);
-    }
-    if (slice.length == 0) break;
-
-    auto job = [decoder = decoder_, slice = std::move(slice), rest = OffsetRange{progress.next, range.end},
-                visitor]() mutable -> ReadProgress {
-      try {
-        return decoder->decode(std::move(slice), rest, *visitor);
-      } catch (const kj::Exception& reason) {
-        return {.next = rest.first, .failure = Failure(Error::kafkaStorageError, describe(reason))};
-      }
-    };
-    const RequestTime account(call_.context, call_.principal);
-    ReadProgress step = co_await account.run(options_.pool, std::move(job));
-    charge(partition, step.bytes);
-    if (step.failure) admin::reportDamage(call_.context, {topic_->id, partition}, step.next);
-    progress = {step.next,
-                progress.bytes + step.bytes,
-                progress.records + step.records,
-                std::move(step.failure),
-                progress.undecoded + step.undecoded,
-                progress.deleted};
+  for (size_t width = 1; hasWaited || !isSpent();) {
+    while (!reads.empty() && reads.front().isDone()) reads = reads.subspan(1);
+    if (reads.empty()) break;
+    std::vector<PartitionRead*> group;
+    for (size_t i = 0; i < reads.size() && group.size() < width; ++i)
+      if (!reads[i].isDone()) group.push_back(&reads[i]);
+    co_await readSlices(group);
+    width = std::clamp<size_t>(4 * std::ranges::count_if(group, &PartitionRead::isDone), 1, kSlicesPerJobMax);
     hasWaited = decoder_->plugins && decoder_->plugins->needsWait() && !(hasWaited && isSpent());
     if (hasWaited) co_await call_.context.shard().run(Pool::plugin, [decoder = decoder_] { decoder->plugins->wait(); });
   }
-  co_return std::move(progress);
 }
 
-kj::Promise<replica::Fetched> PartitionReader::fetch(int32_t partition, Offset from, uint32_t bytesMax) {
+// Fetches a slice of each partition, and decodes them in one job.
+Co<void> PartitionReader::readSlices(std::vector<PartitionRead*> reads) {
+  const uint64_t room = isSpent() ? 0 : std::min<uint64_t>(options_.bytesMax - bytesRead_, kSliceBytesMax);
+  std::vector<kj::Promise<replica::Fetched>> fetches;
+  fetches.reserve(reads.size());
+  for (const PartitionRead* read : reads) fetches.push_back(fetch(*read));
+  std::vector<FetchedSlice> slices;
+  for (size_t i = 0; i < reads.size(); ++i) {
+    replica::Fetched slice = co_await fetches[i];
+    if (slice.length == 0)
+      skipEmptySlice(*std::exchange(reads[i], nullptr), slice);
+    else
+      slices.push_back({*reads[i], std::move(slice)});
+  }
+  std::erase(reads, nullptr);
+  if (reads.empty()) co_return;
+
+  auto job = [decoder = decoder_, slices = std::move(slices), room]() mutable {
+    return decoder->decodeInOrder(std::move(slices), room);
+  };
+  const RequestTime account(call_.context, call_.principal);
+  std::vector<ReadProgress> steps = co_await account.run(options_.pool, std::move(job));
+  for (size_t i = 0; i < steps.size(); ++i) {
+    PartitionRead& read = *reads[i];
+    ReadProgress& step = steps[i];
+    charge(read.partition, step.bytes);
+    if (step.failure) admin::reportDamage(call_.context, {topic_->id, read.partition}, step.next);
+    read.progress = {step.next,
+                     read.progress.bytes + step.bytes,
+                     read.progress.records + step.records,
+                     std::move(step.failure),
+                     read.progress.undecoded + step.undecoded,
+                     read.progress.deleted};
+    read.sliceBytes = std::min(4 * read.sliceBytes, kSliceBytesMax);
+  }
+}
+
+void PartitionReader::skipEmptySlice(PartitionRead& read, const replica::Fetched& slice) const {
+  ReadProgress& progress = read.progress;
+  if (slice.error == Error::offsetOutOfRange && slice.logStart > progress.next) {
+    const Offset next = std::min(slice.logStart, read.range.end);
+    progress.deleted += next.value() - progress.next.value();
+    progress.next = next;
+  } else if (slice.error != Error::none) {
+    progress.failure = unreadableAt(topic_->name, read.partition, progress.next, slice.error, meaningOf(slice.error));
+  } else if (slice.isPending()) {
+    progress.isPending = true;
+  } else {  // a gap, up to the readable end
+    const Offset end = options_.isCommittedOnly ? slice.lastStableOffset : slice.highWatermark;
+    progress.next = std::clamp(end, progress.next, read.range.end);
+    read.isAtReadableEnd = true;
+  }
+}
+
+kj::Promise<replica::Fetched> PartitionReader::fetch(const PartitionRead& read) {
   const replica::Fetch request{
-      .from = from,
-      .bytesMax = bytesMax,
+      .from = read.progress.next,
+      .bytesMax = read.sliceBytes,
       .firstBatchWhole = true,
       .isolation = options_.isCommittedOnly ? replica::Isolation::readCommitted : replica::Isolation::readUncommitted};
-  return admin::fetchSlice(call_.context, {topic_->id, partition}, request, waitsUntil_);
+  return admin::fetchSlice(call_.context, {topic_->id, read.partition}, request, waitsUntil_);
 }
 
 void PartitionReader::charge(int32_t partition, uint64_t bytes) {

@@ -5,6 +5,7 @@
 #pragma once
 #include <memory>
 #include <optional>
+#include <span>
 
 #include "admin/context.h"
 #include "api/route.h"
@@ -41,6 +42,17 @@ struct ReadProgress {
   bool isPending = false;                         // the records from `next` on were not ready in time
 };
 
+struct PartitionRead {
+  int32_t partition = 0;
+  OffsetRange range;
+  std::shared_ptr<RecordVisitor> visitor;
+  ReadProgress progress = {.next = range.first};
+  uint32_t sliceBytes = 32_KiB;  // slices grow, because a page often needs only a few records of a partition
+  bool isAtReadableEnd = false;
+
+  bool isDone() const;
+};
+
 Failure notReadyFailure(std::string_view topic, int32_t partition);
 
 struct SliceDecoder;
@@ -51,13 +63,16 @@ class PartitionReader {
   ~PartitionReader() noexcept(false);
   KJ_DISALLOW_COPY(PartitionReader);
 
-  // Ends early if the visitor is full, the budget is spent, or the principal has exceeded its quota.
-  Co<ReadProgress> read(int32_t partition, OffsetRange range, std::shared_ptr<RecordVisitor> visitor);
+  // Reads the partitions in order, each until its visitor is full, and updates their progress. Ends early if the budget
+  // is spent, or the principal has exceeded its quota.
+  Co<void> read(std::span<PartitionRead> reads);
   Duration throttle() const { return throttle_; }  // how long the principal must wait before it reads again
 
  private:
   bool isSpent() const;
-  kj::Promise<replica::Fetched> fetch(int32_t partition, Offset from, uint32_t bytesMax);
+  Co<void> readSlices(std::vector<PartitionRead*> reads);
+  kj::Promise<replica::Fetched> fetch(const PartitionRead& read);
+  void skipEmptySlice(PartitionRead& read, const replica::Fetched& slice) const;
   void charge(int32_t partition, uint64_t bytes);
 
   Call& call_;

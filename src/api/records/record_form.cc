@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "api/json_text.h"
 #include "api/large_text.h"
-#include "formats/json_tree.h"
 
 namespace mq::api {
 namespace {
@@ -11,8 +11,8 @@ namespace {
 constexpr size_t kCutHeadersMax = 100;
 constexpr size_t kCutHeaderBytesMax = 256;
 constexpr size_t kRecordTextBytesMax = 128_MiB;
-constexpr size_t kParsedValueBytesMax = 64_KiB;
-constexpr size_t kEscapeBytes = 6;  // \u0000
+constexpr size_t kUsualFieldsBytes = 192;  // the text of a record without its key, value and headers
+constexpr size_t kEscapeBytes = 6;         // \u0000
 
 // Returns the former size if it has cut something.
 std::optional<size_t> cutPart(Bytes& bytes, size_t bytesMax) {
@@ -64,24 +64,23 @@ Bytes cutAtCharacter(Bytes bytes, size_t bytesMax) {
   return bytes.first(isUtf8(bytes.first(end)) ? end : bytesMax);
 }
 
-Result<ShownRecord> showRecord(RecordJson& writer, const PrintedRecord& record, const record::RecordView& stored,
-                               std::optional<size_t> cutBytes) {
+Result<std::string> showRecord(RecordJson& writer, const PrintedRecord& record, const record::RecordView& stored,
+                               std::optional<size_t> cutBytes, Json further) {
   PrintedRecord shown = record;
-  Json cut = cutBytes ? cutRecord(shown, stored, *cutBytes) : Json();
+  if (Json cut = cutBytes ? cutRecord(shown, stored, *cutBytes) : Json(); !cut.is_null())
+    further["cut"] = std::move(cut);
   const bool lacksHeaders = !cutBytes && std::cmp_less(shown.headers.size(), stored.headers.size());
   if (lacksHeaders ||
       (stored.sizeBytes > kRecordTextBytesMax / kEscapeBytes && estimateTextBytes(shown) > kRecordTextBytesMax))
     return Failure(Error::messageTooLarge, "the record is too large for JSON; pass cut_bytes, or use a Kafka client");
-  // Text is its own JSON string, so a large value skips the slow parser.
-  const bool isLargeText = shown.value && shown.value->size() > kParsedValueBytesMax && isUtf8(*shown.value);
-  const size_t largeBytes = isLargeText ? estimateTextBytes(shown) : 0;
-  const std::optional<Bytes> largeValue = isLargeText ? std::exchange(shown.value, std::nullopt) : std::nullopt;
-  std::string text;
+  const size_t bytes = shown.key.value_or(Bytes()).size() + shown.value.value_or(Bytes()).size();
+  std::string text = textWithRoom(kUsualFieldsBytes + bytes + bytes / 3);  // a third for escapes or base64
   writer.appendRecord(text, shown);
-  ShownRecord result{.json = formats::parseOrThrow(text), .bytes = text.size() + largeBytes};
-  if (largeValue) result.json["value"] = std::move(textWithRoom(largeValue->size()).append(asText(*largeValue)));
-  if (!cut.is_null()) result.json["cut"] = std::move(cut);
-  return result;
+  text.pop_back();  // the newline
+  if (further.is_null()) return text;
+  text.back() = ',';
+  text.append(printedJson(further), 1);
+  return text;
 }
 
 }  // namespace mq::api

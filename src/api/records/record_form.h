@@ -63,13 +63,10 @@ inline constexpr Field kUndecodedResult =
     field("undecoded_records", integer(0),
           "With decode: the scanned records that failed to decode. Filters saw their bytes.");
 
-struct ShownRecord {
-  Json json;
-  size_t bytes = 0;  // of its text
-};
-// Fails with MESSAGE_TOO_LARGE if the text would take too much memory.
-Result<ShownRecord> showRecord(RecordJson& writer, const PrintedRecord& record, const record::RecordView& stored,
-                               std::optional<size_t> cutBytes);
+// The record's JSON text, with the members of `further` if that is not null. Fails with MESSAGE_TOO_LARGE if the text
+// would take too much memory.
+Result<std::string> showRecord(RecordJson& writer, const PrintedRecord& record, const record::RecordView& stored,
+                               std::optional<size_t> cutBytes, Json further);
 
 Bytes cutAtCharacter(Bytes bytes, size_t bytesMax);  // UTF-8 stays UTF-8
 

@@ -5,6 +5,7 @@
 
 #include "admin/lookup.h"
 #include "admin/partitions.h"
+#include "api/json_text.h"
 #include "api/quota_charge.h"
 #include "api/records/leaders.h"
 #include "api/records/partition_reader.h"
@@ -44,45 +45,56 @@ Result<PartitionBounds> boundsOnShard(replica::Partitions& partitions, const Top
   return PartitionBounds{offsets->start, id, end, offsets->highWatermark};
 }
 
+// One call to each shard.
 Co<BoundsList> readBounds(Call& call, TopicId topic) {
-  std::vector<kj::Promise<Result<PartitionBounds>>> pending;
+  std::vector<uint32_t> owners;
+  std::map<uint32_t, std::vector<TopicIdPartition>> byOwner;
   for (const Json& item : call.at("partitions")) {
     const TopicIdPartition id{topic, item.at("partition").get<int32_t>()};
-    pending.push_back(admin::atOwner(
-        call.context, id,
-        [id, isolation = isolationOf(call)](replica::Partitions& partitions) -> kj::Promise<Result<PartitionBounds>> {
-          return boundsOnShard(partitions, id, isolation);
-        }));
+    byOwner[owners.emplace_back(call.context.shardOf(id))].push_back(id);
   }
-  BoundsList bounds;
-  bounds.reserve(pending.size());
-  for (auto& promise : pending) bounds.push_back(co_await promise);
+  BoundsList bounds(owners.size());
+  for (auto& [owner, owned] : byOwner) {
+    auto read = [&partitions = call.context.partitionsOf(owner), ids = std::move(owned),
+                 isolation = isolationOf(call)] {
+      BoundsList found;
+      found.reserve(ids.size());
+      for (const TopicIdPartition& id : ids) found.push_back(boundsOnShard(partitions, id, isolation));
+      return found;
+    };
+    BoundsList part = co_await call.context.shard().call(owner, std::move(read));
+    for (size_t i = 0, taken = 0; taken < part.size(); ++i)
+      if (owners[i] == owner) bounds[i] = std::move(part[taken++]);
+  }
   co_return std::move(bounds);
 }
 
 Co<void> whenBeyondPositions(Call& call, const BoundsList& bounds) {
   admin::Context& context = call.context;
   replica::Subscription subscription(context.shard());
-  std::vector<replica::SubscribedRef> subscribed;
+  std::map<uint32_t, std::vector<std::pair<replica::SubscribedRef, Offset>>> endsByOwner;
   Duration atMost = kBoundsWait;
-  std::vector<kj::Promise<bool>> haveMoved;
+  const Json& items = call.at("partitions");
   for (size_t i = 0; i < bounds.size(); ++i) {
     if (!bounds[i]) {
       atMost = kFailedBoundsWait;
       continue;
     }
-    if (bounds[i]->end.value() > call.at("partitions").at(i).value("position", int64_t{-1})) co_return;
+    if (bounds[i]->end.value() > items.at(i).value("position", int64_t{-1})) co_return;
     const uint32_t owner = context.shardOf(bounds[i]->id);
-    auto subscribe = [&partitions = context.partitionsOf(owner), isolation = isolationOf(call), end = bounds[i]->end,
-                      partition = subscribed.emplace_back(subscription.add(bounds[i]->id, owner, i))] {
-      partitions.subscribers().subscribe(partition);
-      const Result<PartitionBounds> now = boundsOnShard(partitions, partition->id, isolation);
-      return !now || now->end != end;
-    };
-    haveMoved.push_back(context.shard().call(owner, std::move(subscribe)));
+    endsByOwner[owner].emplace_back(subscription.add(bounds[i]->id, owner, i), bounds[i]->end);
   }
-  for (kj::Promise<bool>& hasMoved : haveMoved)
-    if (co_await hasMoved) co_return;
+  for (const auto& [owner, owned] : endsByOwner) {
+    auto subscribe = [&partitions = context.partitionsOf(owner), isolation = isolationOf(call), ends = owned] {
+      return std::ranges::any_of(ends, [&](const auto& end) {
+        partitions.subscribers().subscribe(end.first);
+        const Result<PartitionBounds> now = boundsOnShard(partitions, end.first->id, isolation);
+        return !now || now->end != end.second;
+      });
+    };
+    const bool hasMoved = co_await context.shard().call(owner, std::move(subscribe));
+    if (hasMoved) co_return;
+  }
   co_await subscription.wait(1, 0).ignoreResult().exclusiveJoin(context.shard().after(atMost));
 }
 
@@ -90,7 +102,10 @@ Json boundsJson(const Result<PartitionBounds>& bounds, const Result<replica::Fou
   if (!bounds) return failureJson(bounds.failure());
   if (atTime != nullptr && !*atTime) return failureJson(atTime->failure());
   const int64_t end = bounds->end.value();
-  Json item = {{"start", bounds->start.value()}, {"end", end}, {"unstable", bounds->highWatermark.value() - end}};
+  Json item;
+  item["start"] = bounds->start.value();
+  item["end"] = end;
+  if (bounds->highWatermark != bounds->end) item["unstable"] = bounds->highWatermark.value() - end;
   if (atTime != nullptr) item["at"] = (*atTime)->offset.value() < 0 ? end : (*atTime)->offset.value();
   return item;
 }
@@ -112,8 +127,9 @@ Reply answerBounds(Call& call) {
     times = co_await admin::findOffsets(call.context, call.principal, (*topic)->name, std::move(queries));
   }
   Json result;
+  Json& items = result["partitions"];
   for (size_t i = 0; i < bounds.size(); ++i)
-    result["partitions"].push_back(boundsJson(bounds[i], times.empty() ? nullptr : &times[i]));
+    items.push_back(boundsJson(bounds[i], times.empty() ? nullptr : &times[i]));
   co_return std::move(result);
 }
 
@@ -122,7 +138,7 @@ Reply answerBounds(Call& call) {
 constexpr int64_t kScanBytesMax = 8_MiB;
 constexpr Duration kScanTimeMax = 500ms;
 constexpr size_t kScanResultBytesMax = 4_MiB;  // the last record may pass it
-constexpr size_t kScanResultRecordsMax = 2000;
+constexpr size_t kScanResultRecordsMax = 12'000;
 constexpr size_t kFilteredJsonBytesMax = 4_MiB;  // the parser takes up to 15 times as much memory
 constexpr int kFilterProgramSizeMax = 10'000;
 // Nothing interrupts a match. At worst, RE2 runs every instruction of a pattern for every byte.
@@ -179,63 +195,76 @@ PrintedRecord withStoredBytes(PrintedRecord record, const record::RecordView& st
   return record;
 }
 
-// Keeps the matching records of one partition at a time.
+// What the partitions of one scan share.
+struct ScanState {
+  RecordFilter filter;
+  std::optional<size_t> cutBytes;
+  bool showsStored = false, isAsText = false;
+  RecordJson writer;
+  size_t bytes = 0, records = 0;  // of the result
+};
+
+// The fields `matches` and `not_numbers`, or null.
+Json matchFields(const RecordFilter& filter, Bytes value) {
+  Json fields;
+  for (const auto& [before, text, after] : filter.shown.matchesIn(value))
+    fields["matches"].push_back({{"before", before}, {"text", text}, {"after", after}});
+  for (const FieldFilter& comparison : filter.numberComparisons)
+    if (!comparison.findsNumber(asText(value))) fields["not_numbers"].push_back(comparison.name);
+  return fields;
+}
+
+// Keeps the matching records of one partition.
 class RecordCollector final : public RecordVisitor {
  public:
-  RecordCollector(RecordFilter filter, std::optional<size_t> cutBytes, bool showsStored)
-      : filter_(std::move(filter)), cutBytes_(cutBytes), showsStored_(showsStored) {}
+  RecordCollector(std::shared_ptr<ScanState> scan, size_t limit) : scan_(std::move(scan)), limit_(limit) {}
 
-  void begin(size_t limit) {
-    limit_ = limit;
-    records_ = Json::array();
-    sizes_ = Json::array();
-  }
   bool isFull() const override {
-    return records_.size() >= limit_ || allBytes_ >= kScanResultBytesMax || allRecords_ >= kScanResultRecordsMax;
+    return count_ >= limit_ || scan_->bytes >= kScanResultBytesMax || scan_->records >= kScanResultRecordsMax;
   }
   Result<void> visit(const PrintedRecord& record, const record::RecordView& stored) override {
-    if (filter_.mayTakeTooLong(record))
+    ScanState& scan = *scan_;
+    if (scan.filter.mayTakeTooLong(record))
       return failure(Error::invalidRegularExpression,
                      "the patterns are too complex for a record of {}; simplify them, or filter with mq consume",
                      humanBytes(stored.sizeBytes));
-    if (!filter_.matcher.matches(record)) return {};
-    Result<ShownRecord> shown = showsStored_ ? showRecord(writer_, withStoredBytes(record, stored), stored, cutBytes_)
-                                             : showRecord(writer_, record, stored, cutBytes_);
-    if (!shown) return shown.failure();
-    if (cutBytes_ && record.value) {
-      for (const auto& [before, text, after] : filter_.shown.matchesIn(*record.value)) {
-        shown->json["matches"].push_back({{"before", before}, {"text", text}, {"after", after}});
-        shown->bytes += before.size() + text.size() + after.size();
-      }
-      for (const FieldFilter& comparison : filter_.numberComparisons) {
-        if (comparison.findsNumber(asText(*record.value))) continue;
-        shown->json["not_numbers"].push_back(comparison.name);
-        shown->bytes += comparison.name.size();
-      }
+    if (!scan.filter.matcher.matches(record)) return {};
+    Json further = scan.cutBytes && record.value ? matchFields(scan.filter, *record.value) : Json();
+    Result<std::string> text = showRecord(scan.writer, scan.showsStored ? withStoredBytes(record, stored) : record,
+                                          stored, scan.cutBytes, std::move(further));
+    if (!text) return text.failure();
+    ++count_;
+    ++scan.records;
+    scan.bytes += text->size();
+    if (scan.isAsText) {
+      records_.emplace_back(record.offset);
+      records_.emplace_back(stored.timestamp.value());
+      records_.emplace_back(std::move(*text));
+    } else {
+      records_.push_back(finishedJson(*text));
+      sizes_.emplace_back(text->size());
     }
-    records_.push_back(std::move(shown->json));
-    sizes_.push_back(shown->bytes);
-    allBytes_ += shown->bytes;
-    ++allRecords_;
     return {};
   }
   Json finish(const ReadProgress& progress, Duration throttle) {
-    Json item = {{"next", progress.next.value()},       {"scanned_bytes", progress.bytes},
-                 {"scanned_records", progress.records}, {"undecoded_records", progress.undecoded},
-                 {"deleted_offsets", progress.deleted}, {"throttle_ms", throttle / 1ms}};
+    Json item;
+    item["next"] = progress.next.value();
+    item["scanned_bytes"] = progress.bytes;
+    item["scanned_records"] = progress.records;
+    item["throttle_ms"] = throttle / 1ms;
+    item["undecoded_records"] = progress.undecoded;
+    if (progress.deleted > 0) item["deleted_offsets"] = progress.deleted;
     if (progress.isPending) item["pending"] = true;
     item["records"] = std::move(records_);
-    item["sizes"] = std::move(sizes_);
+    if (!scan_->isAsText) item["sizes"] = std::move(sizes_);
     return item;
   }
 
  private:
-  const RecordFilter filter_;
-  const std::optional<size_t> cutBytes_;
-  const bool showsStored_;
-  RecordJson writer_;
-  size_t limit_ = 0, allBytes_ = 0, allRecords_ = 0;
-  Json records_, sizes_;
+  const std::shared_ptr<ScanState> scan_;
+  const size_t limit_;
+  size_t count_ = 0;
+  Json::array_t records_, sizes_;
 };
 
 // The shipped decoder counts only if it has a source of schemas, because its framing also fits many binary numbers.
@@ -255,9 +284,11 @@ Reply answerScan(Call& call) {
   Result<RecordFilter> filter;
   if (call.has("filter")) filter = co_await compileFilter(call.context.shard(), call.at("filter"));
   if (!filter) co_return filter.failure();
-  const auto collector = std::make_shared<RecordCollector>(
-      std::move(*filter), call.has("cut_bytes") ? std::optional<size_t>(call.integer("cut_bytes")) : std::nullopt,
-      call.flag("as_stored"));
+  const auto scan = std::make_shared<ScanState>();
+  scan->filter = std::move(*filter);
+  if (call.has("cut_bytes")) scan->cutBytes = call.integer("cut_bytes");
+  scan->showsStored = call.flag("as_stored");
+  scan->isAsText = call.flag("as_text");
   PartitionReader reader(
       call, *topic,
       {.isCommittedOnly = call.flag("committed"),
@@ -266,15 +297,21 @@ Reply answerScan(Call& call) {
        .pool = call.has("filter") ? Pool::search : Pool::browse,
        .bytesMax = static_cast<uint64_t>(std::min(call.arguments.value("bytes_max", kScanBytesMax), kScanBytesMax)),
        .timeMax = kScanTimeMax});
-  Json result;
+  std::vector<std::shared_ptr<RecordCollector>> collectors;
+  std::vector<PartitionRead> reads;
   for (const Json& item : call.at("partitions")) {
-    const OffsetRange range{Offset(item.at("from").get<int64_t>()), Offset(item.at("to").get<int64_t>())};
-    collector->begin(item.at("limit").get<size_t>());
-    const ReadProgress progress = co_await reader.read(item.at("partition").get<int32_t>(), range, collector);
+    reads.push_back({item.at("partition").get<int32_t>(),
+                     {Offset(item.at("from").get<int64_t>()), Offset(item.at("to").get<int64_t>())},
+                     collectors.emplace_back(std::make_shared<RecordCollector>(scan, item.at("limit").get<size_t>()))});
+  }
+  co_await reader.read(reads);
+  Json result;
+  Json& items = result["partitions"];
+  for (size_t i = 0; i < reads.size(); ++i) {
+    const ReadProgress& progress = reads[i].progress;
     // The records before a failure are returned. The next scan meets the failure again.
-    const bool hasFailed = progress.failure && progress.next == range.first;
-    result["partitions"].push_back(hasFailed ? failureJson(*progress.failure)
-                                             : collector->finish(progress, reader.throttle()));
+    const bool hasFailed = progress.failure && progress.next == reads[i].range.first;
+    items.push_back(hasFailed ? failureJson(*progress.failure) : collectors[i]->finish(progress, reader.throttle()));
   }
   co_return std::move(result);
 }

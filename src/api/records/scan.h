@@ -9,13 +9,14 @@ namespace mq::api {
 
 // Needs Describe on the topic. Arguments: committed, time_ms (optional), and wait. An item may have a position. With
 // `wait` the answer comes when a partition is readable beyond its position, or after two seconds.
-// Items of the result: start, end, unstable (the offsets after `end`), and with time_ms that time's offset as `at`.
+// Items of the result: start, end, unstable (the offsets after `end`, if any), and `at`, the offset of time_ms.
 inline constexpr std::string_view kBoundsRoute = "records.bounds";
 
 // Needs Read on the topic. Reads for a short time, so the caller repeats it. Arguments: committed, and optionally
-// cut_bytes, decode, as_stored, filter, markers and bytes_max. Items: from, to, and limit, which is the most records to
-// return. Items of the result: next, records, sizes (of their texts), scanned_bytes, scanned_records,
-// undecoded_records, deleted_offsets and throttle_ms.
+// cut_bytes, decode, as_stored, as_text, filter, markers and bytes_max. Items: from, to, and limit, which is the most
+// records to return. Items of the result: next, records, scanned_bytes, scanned_records, undecoded_records,
+// deleted_offsets and throttle_ms. With as_text, `records` has three values for each record: its offset, its timestamp,
+// and its JSON as a string. 0.8.0 and 0.9.0 do not know as_text: they use objects, and the `sizes` of their texts.
 inline constexpr std::string_view kScanRoute = "records.scan";
 // The same route, as 0.8.0 and 0.9.0 call it for a filter with `field`.
 inline constexpr std::string_view kFieldScanRoute = "records.scan-fields";

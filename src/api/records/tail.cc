@@ -10,11 +10,14 @@
 namespace mq::api {
 namespace {
 
-constexpr size_t kTailPageRecords = 500;
+constexpr size_t kTailGroupRecords = 500;  // between two events `position`
+// Each page decompresses a batch of each partition again. So pages grow while a fast client catches up.
+constexpr size_t kTailPageRecordsMax = 8000;
+constexpr Duration kTailQuickPage = 1s;
 constexpr Duration kTailGatherPause = 20ms;  // on a busy topic, one scan then gets many records
 constexpr Duration kTailRetryPause = 250ms;
 constexpr Duration kTailThrottlePauseMax = 2s;  // the quota may change
-// A cursor grows with the partitions. With more than these, only the event after each page has one.
+// A cursor grows with the partitions. With more than these, only the events `position` have one.
 constexpr size_t kCursorPerRecordInputsMax = 64;
 
 bool endsTail(Error error) {
@@ -46,6 +49,7 @@ class Tail {
   Co<Failure> follow();
 
  private:
+  Co<void> sendPosition(std::string cursor, Json position);
   Co<void> sendPage();
   kj::Promise<void> whenAnyLeaderAnswers(const metadata::Topic& topic);
   Co<void> watch(NodeId leader, std::vector<size_t> inputs);
@@ -54,6 +58,7 @@ class Tail {
   EventSink& events_;
   admin::Context& context_;
   TailGaps sentGaps_;
+  size_t pageRecords_ = kTailGroupRecords;
   // Each leader has at most one waiting call. It stays while the records of other leaders are sent.
   std::set<NodeId> watched_;
   kj::Own<kj::PromiseFulfiller<void>> answered_;
@@ -65,19 +70,26 @@ Co<void> Tail::send(std::vector<FoundRecord> records, Json position) {
   std::vector<int64_t> positions = reader_.positions();
   const std::string after = reader_.cursorAt(positions);
   for (const FoundRecord& record : records) positions[record.input] = std::min(positions[record.input], record.offset);
-  for (FoundRecord& record : records) {
+  for (size_t index = 0; index < records.size(); ++index) {
+    if (index > 0 && index % kTailGroupRecords == 0 && position.empty())
+      co_await sendPosition(reader_.cursorAt(positions), Json::object());
+    FoundRecord& record = records[index];
     positions[record.input] = record.offset + 1;
-    std::string id = positions.size() <= kCursorPerRecordInputsMax ? reader_.cursorAt(positions) : "";
-    co_await events_.send("record", std::move(record.json), std::move(id));
+    const std::string id = positions.size() <= kCursorPerRecordInputsMax ? reader_.cursorAt(positions) : "";
+    co_await events_.queue("record", std::move(record.text), id);
   }
   reader_.call().memory.resize(0);
-  position["cursor"] = after;
+  co_await sendPosition(after, std::move(position));
+}
+
+Co<void> Tail::sendPosition(std::string cursor, Json position) {
+  position["cursor"] = cursor;
   position["undecoded_records"] = reader_.undecodedRecords();
   position["deleted_offsets"] = reader_.deletedOffsets();
   position["errors"] = reader_.errors();
   sentGaps_ = gapsOf(reader_);
   addFilterWarnings(reader_.call(), position);
-  co_await events_.send("position", std::move(position), after);
+  co_await events_.send("position", std::move(position), std::move(cursor));
 }
 
 Co<Failure> Tail::follow() {
@@ -100,12 +112,15 @@ Co<Failure> Tail::follow() {
 
 Co<void> Tail::sendPage() {
   const std::vector<int64_t> before = reader_.positions();
-  std::vector<FoundRecord> records = co_await readPage(reader_, Direction::forward, kTailPageRecords);
-  const bool isEmpty = records.empty(), isFull = records.size() == kTailPageRecords;
+  const Instant quickUntil = context_.shard().now() + kTailQuickPage;
+  std::vector<FoundRecord> records = co_await readPage(reader_, Direction::forward, pageRecords_);
+  const bool isEmpty = records.empty(), hasBacklog = records.size() >= kTailGroupRecords;
   if (!isEmpty || gapsOf(reader_) != sentGaps_) co_await send(std::move(records), Json::object());
+  const bool mayGrow = hasBacklog && context_.shard().now() < quickUntil;
+  pageRecords_ = mayGrow ? std::min(4 * pageRecords_, kTailPageRecordsMax) : kTailGroupRecords;
   if (isEmpty && before == reader_.positions())
     co_await context_.shard().after(std::clamp(reader_.throttle(), kTailRetryPause, kTailThrottlePauseMax));
-  else if (!isFull)
+  else if (!hasBacklog)
     co_await context_.shard().after(kTailGatherPause);
 }
 

@@ -5,8 +5,9 @@
 #include <numeric>
 #include <ranges>
 
-#include <fmt/ranges.h>
+#include <fmt/format.h>
 
+#include "api/json_text.h"
 #include "api/records/partition_reader.h"
 #include "api/records/scan.h"
 #include "base/escape.h"
@@ -17,17 +18,36 @@ namespace {
 
 constexpr Duration kScanCallLimit = 20s;  // one record may be very large
 
+// See kScanRoute for the two forms.
+std::vector<FoundRecord> foundRecords(size_t input, Json::array_t& values) {
+  std::vector<FoundRecord> records;
+  for (size_t at = 0; at < values.size();) {
+    if (const Json& first = values[at++]; first.is_object()) {
+      records.push_back({input, first.at("offset").get<int64_t>(), first.at("ts").get<int64_t>(), printedJson(first)});
+    } else {
+      const auto timestamp = values.at(at++).get<int64_t>();
+      records.push_back({input, first.get<int64_t>(), timestamp, std::move(values.at(at++).get_ref<std::string&>())});
+    }
+  }
+  return records;
+}
+
 }  // namespace
 
 size_t bytesOf(const std::vector<FoundRecord>& records) {
   size_t bytes = 0;
-  for (const FoundRecord& record : records) bytes += record.bytes;
+  for (const FoundRecord& record : records) bytes += record.text.size();
   return bytes;
 }
 
 TopicReader::TopicReader(Call& call, metadata::TopicRef topic, std::optional<int32_t> partition, bool isCommittedOnly,
                          ReadStart start)
-    : call_(call), topic_(std::move(topic)), partition_(partition), isCommittedOnly_(isCommittedOnly), start_(start) {
+    : call_(call),
+      topic_(std::move(topic)),
+      partition_(partition),
+      isCommittedOnly_(isCommittedOnly),
+      cursorPrefix_(fmt::format("{}.{}.", topic_->id, partition ? std::to_string(*partition) : "all")),
+      start_(start) {
   if (partition) inputs_.push_back({.partition = *partition});
   for (int32_t index = 0; !partition && index < topic_->partitionCount(); ++index)
     inputs_.push_back({.partition = index});
@@ -56,12 +76,11 @@ std::vector<int64_t> TopicReader::positions() const {
 }
 
 // A cursor is TOPIC-ID.PARTITION.POSITION or TOPIC-ID.all.POSITION.POSITION...
-std::string TopicReader::cursorPrefix() const {
-  return fmt::format("{}.{}.", topic_->id, partition_ ? std::to_string(*partition_) : "all");
-}
-
 std::string TopicReader::cursorAt(const std::vector<int64_t>& positions) const {
-  return fmt::format("{}{}", cursorPrefix(), fmt::join(positions, "."));
+  std::string cursor = cursorPrefix_;
+  for (const int64_t position : positions) cursor.append(fmt::format_int(position).c_str()) += '.';
+  cursor.pop_back();
+  return cursor;
 }
 
 Result<std::vector<int64_t>> TopicReader::positionsIn(std::string_view cursor) const {
@@ -69,7 +88,7 @@ Result<std::vector<int64_t>> TopicReader::positionsIn(std::string_view cursor) c
       failure(Error::invalidRequest,
               "The cursor {} is not from a read of these partitions of {}. The topic may have been created again.",
               quoteShort(cursor), quoteShort(topic_->name));
-  const std::string prefix = cursorPrefix();
+  const std::string& prefix = cursorPrefix_;
   if (!cursor.starts_with(prefix) || cursor.size() == prefix.size()) return foreign;
   std::vector<int64_t> all(inputs_.size(), 0);  // 0 stays for the partitions that were added since
   auto position = all.begin();
@@ -137,7 +156,7 @@ Co<void> TopicReader::askBounds(std::vector<size_t> inputs, bool waits) {
   for (const size_t index : inputs) {
     Json& item = request.partitions.emplace_back();
     item["partition"] = inputs_[index].partition;
-    item["position"] = inputs_[index].position;
+    if (waits) item["position"] = inputs_[index].position;
     if (inputs_[index].position == kNoPosition && start_.kind == ReadStart::Kind::time)
       request.arguments["time_ms"] = start_.value;
   }
@@ -163,6 +182,7 @@ Co<void> TopicReader::askBounds(std::vector<size_t> inputs, bool waits) {
 Co<std::vector<Scanned>> TopicReader::scan(std::vector<ScanRange> ranges) {
   LeaderRequest request{.route = kScanRoute, .arguments = scanArguments, .limit = kScanCallLimit, .patience = patience};
   request.arguments["committed"] = isCommittedOnly_;
+  request.arguments["as_text"] = true;
   for (const ScanRange& range : ranges) {
     Json& item = request.partitions.emplace_back();
     item["partition"] = inputs_[range.input].partition;
@@ -193,13 +213,7 @@ Scanned TopicReader::takeScanned(const ScanRange& range, Result<Json>& answer) {
   scannedRecords_ += answer->at("scanned_records").get<uint64_t>();
   deletedOffsets_ += answer->value("deleted_offsets", int64_t{0});
   undecodedRecords_ += answer->value("undecoded_records", uint64_t{0});
-  for (Json& record : answer->at("records")) {
-    scanned.records.push_back({.input = range.input,
-                               .offset = record.at("offset").get<int64_t>(),
-                               .timestamp = record.at("ts").get<int64_t>(),
-                               .bytes = answer->at("sizes").at(scanned.records.size()).get<size_t>(),
-                               .json = std::move(record)});
-  }
+  scanned.records = foundRecords(range.input, answer->at("records").get_ref<Json::array_t&>());
   if (const auto pause = answer->at("throttle_ms").get<int64_t>(); pause > 0 && scanned.next == range.from) {
     throttle_ = std::max(throttle_, durationOfMs(pause));
     inputs_[range.input].failure = fetchQuotaFailure(call_, durationOfMs(pause));

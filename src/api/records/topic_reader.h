@@ -38,8 +38,7 @@ struct ScanRange {
 struct FoundRecord {
   size_t input = 0;
   int64_t offset = 0, timestamp = 0;
-  size_t bytes = 0;  // of its text
-  Json json;
+  std::string text;  // JSON
 };
 size_t bytesOf(const std::vector<FoundRecord>& records);
 
@@ -56,6 +55,7 @@ class TopicReader {
 
   Call& call() { return call_; }
   const metadata::TopicRef& topic() const { return topic_; }
+  bool isCommittedOnly() const { return isCommittedOnly_; }
   std::vector<InputPartition>& inputs() { return inputs_; }
   void addNewPartitions(const metadata::Topic& current);  // they are read from their start
   void fixEndAt(WallMs time);  // an input that should begin at its end, but is located later, begins here
@@ -93,12 +93,12 @@ class TopicReader {
   Co<void> askBounds(std::vector<size_t> inputs, bool waits);
   Co<std::vector<int64_t>> offsetsAt(int64_t timeMs);
   Scanned takeScanned(const ScanRange& range, Result<Json>& answer);
-  std::string cursorPrefix() const;
 
   Call& call_;
   const metadata::TopicRef topic_;
   const std::optional<int32_t> partition_;
   const bool isCommittedOnly_;
+  const std::string cursorPrefix_;
   ReadStart start_;
   std::vector<InputPartition> inputs_;
   uint64_t scannedBytes_ = 0, scannedRecords_ = 0, undecodedRecords_ = 0;

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "api/common_fields.h"
+#include "api/json_text.h"
 #include "api/records/partition_reader.h"
 #include "api/records/record_form.h"
 #include "api/records/topic_reader.h"
@@ -46,11 +47,8 @@ class KeyCounter final : public RecordVisitor {
     std::ranges::stable_sort(top, std::greater(), [](const auto* entry) { return entry->second.records; });
     top.resize(std::min(top.size(), limit));
     Json result = {{"records", records_}, {"keyless", keyless_}, {"keys", Json::array()}};
-    RecordJson writer;
     for (const auto* entry : top) {
-      std::string key;
-      writer.appendBytes(key, cutAtCharacter(asBytes(entry->first), kShownKeyBytesMax));
-      result["keys"].push_back({{"key", formats::parseOrThrow(key)},
+      result["keys"].push_back({{"key", jsonOfBytes(cutAtCharacter(asBytes(entry->first), kShownKeyBytesMax))},
                                 {"key_bytes", entry->first.size()},
                                 {"partition", partition},
                                 {"records", entry->second.records},
@@ -80,7 +78,9 @@ Reply sampleKeys(Call& call) {
     const auto partition = item.at("partition").get<int32_t>();
     const OffsetRange range{Offset(item.at("from").get<int64_t>()), Offset(item.at("to").get<int64_t>())};
     auto counter = std::make_shared<KeyCounter>(item.at("bytes_max").get<uint64_t>());
-    ReadProgress progress = co_await reader.read(partition, range, counter);
+    PartitionRead read{partition, range, counter};
+    co_await reader.read(std::span(&read, 1));
+    ReadProgress& progress = read.progress;
     if (progress.isPending && progress.records == 0) progress.failure = notReadyFailure((*topic)->name, partition);
     auto finish = [counter, partition, limit = call.integer("limit")] { return counter->finish(partition, limit); };
     Json counted = co_await call.context.shard().run(Pool::search, std::move(finish));

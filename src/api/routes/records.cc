@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "api/common_fields.h"
+#include "api/json_text.h"
 #include "api/records/filter_arguments.h"
 #include "api/records/page.h"
 #include "api/records/record_form.h"
@@ -67,7 +68,7 @@ Json recordPageJson(TopicReader& reader, RecordPage page) {
                  {"deleted_offsets", reader.deletedOffsets()},
                  {"unstable_offsets", reader.unstableOffsets()},
                  {"errors", reader.errors()}};
-  for (FoundRecord& record : page.records) result["records"].push_back(std::move(record.json));
+  for (FoundRecord& record : page.records) result["records"].push_back(finishedJson(std::exchange(record.text, {})));
   if (reader.call().has("since")) result["skipped_offsets"] = page.skipped;
   addFilterWarnings(reader.call(), result);
   return result;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/common_fields.h"
+#include "api/json_text.h"
 #include "api/records/filter_arguments.h"
 #include "api/records/page.h"
 #include "api/records/record_form.h"
@@ -117,10 +118,10 @@ Co<void> Search::takeHits(ScanRange range, Scanned scanned) {
     }
     ++hits_;
     if (call_.events != nullptr) {
-      co_await call_.events->send("record", std::move(hit.json));
+      co_await call_.events->queue("record", std::move(hit.text));
     } else {
-      keptBytes_ += hit.bytes;
-      kept_.push_back(std::move(hit.json));
+      keptBytes_ += hit.text.size();
+      kept_.push_back(finishedJson(std::exchange(hit.text, {})));
     }
   }
   passed_ = saturatingAdd(passed_, scanned.next - input.position);
