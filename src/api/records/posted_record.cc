@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/json_text.h"
 #include "formats/record_json.h"
 #include "formats/time_text.h"
 
@@ -24,16 +25,12 @@ std::string_view withoutByteOrderMark(std::string_view text) { return text.subst
 Result<void> rewriteWith(RecordJson& form, std::string_view text, Json& record) {
   JsonRecord parsed;
   if (Result<void> valid = form.parse(text, parsed); !valid) return valid;
-  const auto jsonOf = [&](const MaybeBytes& bytes) {
-    std::string json;
-    if (bytes) form.appendBytes(json, *bytes);
-    return bytes ? formats::parseOrThrow(json) : Json();
-  };
+  const auto jsonOf = [](const MaybeBytes& bytes) { return bytes ? jsonOfBytes(*bytes) : Json(); };
   record["key"] = jsonOf(parsed.key);
   record["value"] = jsonOf(parsed.value);
   if (record.contains("headers")) record["headers"] = Json::array();
   for (const auto& [name, value] : parsed.headers)
-    record["headers"].push_back(Json::array({jsonOf(Buffer(name.begin(), name.end())), jsonOf(value)}));
+    record["headers"].push_back(Json::array({jsonOfBytes(asBytes(name)), jsonOf(value)}));
   if (parsed.timestamp && record.contains("timestamp")) record["timestamp"] = *parsed.timestamp;
   // A field that the command would ignore with a warning stays, and is refused.
   for (const char* name : {"payload", "broker"})

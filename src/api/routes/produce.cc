@@ -6,6 +6,7 @@
 #include "admin/lookup.h"
 #include "api/body_access.h"
 #include "api/common_fields.h"
+#include "api/json_text.h"
 #include "api/quota_charge.h"
 #include "api/records/leaders.h"
 #include "api/records/partitioner.h"
@@ -76,11 +77,15 @@ Reply appendBatch(Call& call) {
   const Result<metadata::TopicRef> topic = topicAtLeader(call, admin::Operation::write);
   if (!topic) co_return topic.failure();
   Shard& shard = call.context.shard();
-  auto decode = [text = call.text("batch")] { return decodeBase64(text).value_or(Buffer()); };
   Append append{.id = {(*topic)->id, call.integer32("partition")},
                 .acks = static_cast<replica::Acks>(call.integer("acks")),
                 .isDryRun = call.isDryRun()};
-  append.batch = co_await shard.run(Pool::compute, std::move(decode));
+  if (Json& batch = call.arguments.at("batch"); batch.is_binary()) {
+    append.batch = std::move(batch.get_binary());
+  } else {  // from another broker
+    auto decode = [text = std::move(batch.get_ref<std::string&>())] { return decodeBase64(text).value_or(Buffer()); };
+    append.batch = co_await shard.run(Pool::compute, std::move(decode));
+  }
   if (const Result<void> allowed = co_await awaitProduceQuota(call, append.batch.size()); !allowed)
     co_return allowed.failure();
   if (!append.isDryRun) call.context.usage().countIn(call.principal, append.id.topic, append.batch.size());
@@ -114,7 +119,7 @@ struct PlacedRecord {
 
 struct BuiltBatches {
   std::vector<PlacedRecord> records;
-  std::map<int32_t, std::string> batches;  // in base64, by partition
+  std::map<int32_t, Buffer> batches;  // by partition
 };
 
 std::optional<Bytes> viewOf(const MaybeBytes& bytes) { return bytes ? std::optional<Bytes>(*bytes) : std::nullopt; }
@@ -139,9 +144,12 @@ Result<BuiltBatches> buildBatches(const Json& records, const BatchDefaults& defa
   RecordJson form;
   std::map<int32_t, record::BatchBuilder> builders;
   BuiltBatches built;
+  JsonRecord parsed;
+  std::string line;
   for (const Json& given : records) {
-    JsonRecord parsed;
-    if (const Result<void> valid = form.parse(jsonText(given), parsed); !valid)
+    line.clear();
+    appendJson(form, line, given);
+    if (const Result<void> valid = form.parse(line, parsed); !valid)
       return failure(Error::invalidRecord, "The record{} is not valid: {}.",
                      records.size() > 1 ? fmt::format(" at index {}", built.records.size()) : "",
                      valid.failure().message);
@@ -150,7 +158,7 @@ Result<BuiltBatches> buildBatches(const Json& records, const BatchDefaults& defa
     built.records.push_back(*placed);
   }
   record::Workspace workspace;
-  for (auto& [partition, builder] : builders) appendBase64(built.batches[partition], builder.build(workspace));
+  for (auto& [partition, builder] : builders) built.batches[partition] = builder.build(workspace);
   return built;
 }
 
@@ -172,9 +180,11 @@ int32_t randomLedPartition(Prng& random, const metadata::Topic& topic) {
 
 Json producedJson(const PlacedRecord& record, const Json& appended, bool isDryRun) {
   const auto appendTime = appended.at("append_time_ms").get<int64_t>();
-  return {{"partition", record.partition},
-          {"offset", isDryRun ? Json() : Json(appended.at("offset").get<int64_t>() + record.index)},
-          {"timestamp", appendTime >= 0 ? appendTime : record.timestamp.value()}};
+  Json json;
+  json["partition"] = record.partition;
+  json["offset"] = isDryRun ? Json() : Json(appended.at("offset").get<int64_t>() + record.index);
+  json["timestamp"] = appendTime >= 0 ? appendTime : record.timestamp.value();
+  return json;
 }
 
 struct ProduceOutcome {
@@ -193,7 +203,10 @@ Co<Result<ProduceOutcome>> produceRecords(Call& call, Json records) {
   Shard& shard = call.context.shard();
   const BatchDefaults defaults{(*topic)->partitionCount(), randomLedPartition(shard.random(), **topic),
                                shard.wallNow()};
-  auto build = [records = std::move(records), defaults] { return buildBatches(records, defaults); };
+  // The job also frees the records.
+  auto build = [records = std::move(records), defaults]() mutable {
+    return buildBatches(std::exchange(records, {}), defaults);
+  };
   const RequestTime account(call.context, call.principal);
   Result<BuiltBatches> built = co_await account.run(Pool::compute, std::move(build));
   if (!built) co_return built.failure();
@@ -204,7 +217,7 @@ Co<Result<ProduceOutcome>> produceRecords(Call& call, Json records) {
     arguments["topic"] = (*topic)->name;
     arguments["topic_id"] = (*topic)->id.toString();
     arguments["partition"] = batch.first;
-    arguments["batch"] = std::move(batch.second);
+    arguments["batch"] = Json::binary(std::move(batch.second));
     arguments["acks"] = static_cast<int16_t>(*acks);
     arguments["dry_run"] = call.isDryRun();
     pending.emplace_back(batch.first, call.ask(kAppendRoute, std::move(arguments)));
@@ -233,7 +246,7 @@ Reply produceOne(Call& call) {
 }
 
 Reply produceMany(Call& call) {
-  const Result<ProduceOutcome> outcome = co_await produceRecords(call, call.at("records"));
+  const Result<ProduceOutcome> outcome = co_await produceRecords(call, std::move(call.arguments.at("records")));
   if (!outcome) co_return outcome.failure();
   Json result;
   Json& errors = result["errors"] = Json::array();
