@@ -12,14 +12,20 @@ namespace mq::api {
 // lacks nothing. `key` is the field by which the items are sorted. The result also has `unavailable_brokers`.
 Reply joinedPage(Call& call, std::string_view route, std::string_view key);
 
-// As pageOf(), for items that are sorted by a name that clients choose. JSON cannot carry every name, so the key is
-// distinctUtf8() of it, and the items must show that.
+// For items that are sorted by a name that clients choose. JSON cannot carry every name, so the key of a page is
+// distinctUtf8() of it, and the items must show that. This function puts them into the order of that key.
 template <class Item, class NameOf>
-std::span<const Item> pageByName(const Call& call, std::vector<Item>& items, NameOf nameOf, Json& result) {
-  const auto keyOf = [&](const Item& item) { return distinctUtf8(nameOf(item)); };
+std::vector<Item> inKeyOrder(std::vector<Item> items, NameOf nameOf) {
   const auto isUtf8 = [](std::string_view name) { return validUtf8Length(name) == name.size(); };
-  if (!std::ranges::all_of(items, isUtf8, nameOf)) std::ranges::sort(items, {}, keyOf);
-  return pageOf(call, items, keyOf, result);
+  if (!std::ranges::all_of(items, isUtf8, nameOf))
+    std::ranges::sort(items, {}, [&](const Item& item) { return distinctUtf8(nameOf(item)); });
+  return items;
+}
+
+// As pageOf(), for the result of inKeyOrder().
+template <class Item, class NameOf>
+std::span<const Item> pageByName(const Call& call, const std::vector<Item>& items, NameOf nameOf, Json& result) {
+  return pageOf(call, items, [&](const Item& item) { return distinctUtf8(nameOf(item)); }, result);
 }
 
 }  // namespace mq::api

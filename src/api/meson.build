@@ -32,6 +32,7 @@ api_sources = files(
   'kept_survey.cc',
   'key_store_trial.cc',
   'link_survey.cc',
+  'list_cache.cc',
   'metadata_change.cc',
   'partition_offsets.cc',
   'placement.cc',

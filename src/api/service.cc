@@ -3,6 +3,7 @@
 #include "admin/context.h"
 #include "api/event_search.h"
 #include "api/json_text.h"
+#include "api/list_cache.h"
 #include "api/partition_offsets.h"
 #include "api/placement.h"
 #include "api/quota_charge.h"
@@ -58,6 +59,7 @@ Failure noSuchRoute(NodeId broker, std::string_view name) {
 Service::Service(admin::Context& context, ServiceOptions options)
     : context_(context),
       options_(std::move(options)),
+      lists_(std::make_unique<ListCache>()),
       timestamps_(std::make_unique<TimestampCache>()),
       changes_(context.shard().log(), "api") {
   monitor::LeaderSource leaders{

@@ -39,6 +39,7 @@ namespace mq::api {
 
 using monitor::ClientConnection, monitor::ClientHistory, monitor::EventStore, monitor::GroupWatch, monitor::Sampler;
 
+class ListCache;
 class TimestampCache;
 
 struct ServiceOptions {
@@ -91,6 +92,7 @@ class Service {
   Sampler& sampler() const { return *options_.sampler; }
   monitor::ResourceWatch& resources() const { return *options_.resources; }
   Budgets& budgets() { return budgets_; }
+  ListCache& lists() const { return *lists_; }
   TimestampCache& timestamps() const { return *timestamps_; }
   GroupWatch& groups() const { return *groups_; }
   link::CutoverJobs& cutoverJobs() const { return *cutoverJobs_; }
@@ -110,6 +112,7 @@ class Service {
   std::map<NodeId, size_t> copiesInFlight_;
   Instant nextCountAt_ = Instant::min();
   Budgets budgets_;
+  const std::unique_ptr<ListCache> lists_;
   const std::unique_ptr<TimestampCache> timestamps_;
   kj::Canceler calls_;
   std::unique_ptr<GroupWatch> groups_;

@@ -4,12 +4,15 @@
 #include <set>
 
 #include "admin/context.h"
+#include "api/json_text.h"
+#include "api/list_cache.h"
 #include "runtime/pace.h"
 
 namespace mq::api {
 namespace {
 
 constexpr int64_t kItemsPerSortStep = 2000;
+constexpr size_t kSortedAheadBytesMax = 8_MiB;  // of the items that are kept for later pages
 
 struct SortKey {
   Json value;
@@ -42,19 +45,31 @@ Json unsortedArguments(const Call& call) {
   return arguments;
 }
 
-}  // namespace
+// The items of a list that follow a cursor, as far as they fit.
+struct SortedItems {
+  std::optional<SortKey> after;
+  std::map<SortKey, std::string, SortOrder> texts;
+  std::optional<SortKey> firstLeftOut = std::nullopt;
+  Json result = {};  // its other fields
 
-Reply sortedPage(const Route& route, Call& call) {
-  const std::optional<SortKey> after = call.has("after") ? parseSortCursor(call.text("after")) : std::nullopt;
-  if (call.has("after") && !after)
-    co_return Failure(Error::invalidRequest, "The field 'after' must be 'next' of a page with the same 'sort'.");
+  size_t size() const { return texts.size(); }
+  bool hasPage(const SortKey& cursor, size_t limit) const {
+    if (after && texts.key_comp()(cursor, *after)) return false;
+    auto item = texts.upper_bound(cursor);
+    return !firstLeftOut || std::ranges::advance(item, static_cast<ptrdiff_t>(limit), texts.end()) == 0;
+  }
+};
+
+Co<Result<SortedItems>> sortItems(const Route& route, Call& call, std::optional<SortKey> after) {
   const SortOrder precedes{call.flag("descending")};
   const auto limit = static_cast<size_t>(call.integer("limit"));
-  std::map<SortKey, Json, SortOrder> page(precedes);
+  const size_t bytesMax = after ? kSortedAheadBytesMax : 0;
+  SortedItems sorted{after, std::map<SortKey, std::string, SortOrder>(precedes)};
   std::set<int32_t> unavailable;
   int64_t total = 0;
-  bool hasMore = false;
-  Json arguments = unsortedArguments(call), result;
+  size_t bytes = 0;
+  Json arguments = unsortedArguments(call);
+  Json& result = sorted.result;
   Pace pace(call.context.shard());
   do {
     Call step{call.service, call.context, call.principal, arguments, nullptr, call.memory};
@@ -62,12 +77,14 @@ Reply sortedPage(const Route& route, Call& call) {
     if (!part) co_return part.failure();
     result = std::move(*part);
     unavailable.merge(result.value("unavailable_brokers", std::set<int32_t>()));
-    for (Json& item : result.at("items")) {
+    for (const Json& item : result.at("items")) {
       SortKey key{item.value(call.text("sort"), Json()), total++};
-      if (!after || precedes(*after, key)) page.emplace(std::move(key), std::move(item));
-      if (page.size() > limit) {
-        page.erase(std::prev(page.end()));
-        hasMore = true;
+      if ((!after || precedes(*after, key)) && (!sorted.firstLeftOut || precedes(key, *sorted.firstLeftOut)))
+        bytes += sorted.texts.emplace(std::move(key), printedJson(item)).first->second.capacity();
+      while (sorted.size() > limit && bytes > bytesMax) {
+        const auto last = sorted.texts.extract(std::prev(sorted.texts.end()));
+        bytes -= last.mapped().capacity();
+        sorted.firstLeftOut = last.key();
       }
       if (pace.isDue()) co_await pace.pause();
     }
@@ -75,10 +92,30 @@ Reply sortedPage(const Route& route, Call& call) {
   } while (!result.at("next").is_null());
 
   result["items"] = Json::array();
-  for (auto& entry : page) result["items"].push_back(std::move(entry.second));
   result["total"] = total;
-  if (hasMore) result["next"] = sortCursorOf(page.rbegin()->first);
   if (!unavailable.empty()) result["unavailable_brokers"] = unavailable;
+  co_return std::move(sorted);
+}
+
+}  // namespace
+
+Reply sortedPage(const Route& route, Call& call) {
+  const std::optional<SortKey> after = call.has("after") ? parseSortCursor(call.text("after")) : std::nullopt;
+  if (call.has("after") && !after)
+    co_return Failure(Error::invalidRequest, "The field 'after' must be 'next' of a page with the same 'sort'.");
+  const auto limit = static_cast<size_t>(call.integer("limit"));
+  CachedList<SortedItems> sorted(call, route.name);
+  if (!sorted || !after || !sorted->hasPage(*after, limit)) {
+    Result<SortedItems> found = co_await sortItems(route, call, after);
+    if (!found) co_return found.failure();
+    const bool isComplete = found->result.value("unavailable_brokers", Json::array()).empty();
+    sorted.set(std::move(*found), isComplete);
+  }
+  Json result = sorted->result;
+  Json& page = result.at("items");
+  auto item = after ? sorted->texts.upper_bound(*after) : sorted->texts.begin();
+  for (; item != sorted->texts.end() && page.size() < limit; ++item) page.push_back(finishedJson(item->second));
+  if (item != sorted->texts.end() || sorted->firstLeftOut) result["next"] = sortCursorOf(std::prev(item)->first);
   co_return std::move(result);
 }
 

@@ -10,8 +10,9 @@ constexpr Field sortArgument(std::string_view fields) {
 }
 inline constexpr Field kDescendingArgument = optional("descending", boolean(), "With `sort`: the largest value first.");
 
-// Reads all pages of the route, and keeps only the items of the requested page. The handler gets the argument
-// `sorted_by` in place of `sort`. An item whose value changes between two requests may be on both pages or on neither.
+// Reads all pages of the route, and keeps the items of the requested page and of some later ones (list_cache.h). The
+// handler gets the argument `sorted_by` in place of `sort`. An item whose value changes between two requests may be on
+// both pages or on neither.
 Reply sortedPage(const Route& route, Call& call);
 
 }  // namespace mq::api

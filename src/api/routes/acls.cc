@@ -6,6 +6,7 @@
 #include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/list_cache.h"
 #include "api/metadata_change.h"
 #include "api/routes/tables.h"
 #include "base/escape.h"
@@ -234,14 +235,20 @@ Result<std::vector<Acl>> namedAcls(const Call& call) {
   return std::vector(acls.begin(), acls.end());
 }
 
-Reply listAcls(Call& call) {
+Result<std::vector<Acl>> findListedAcls(Call& call) {
   metadata::AclFilter filter = aclFilterOf(call, AclPattern::match);
   const auto principal = call.flag("every_user") ? std::exchange(filter.principal, std::nullopt) : std::nullopt;
   auto acls = admin::describeAcls(call.context, call.principal, filter);
-  if (!acls) co_return acls.failure();
+  if (!acls) return acls;
   std::erase_if(*acls, [&](const Acl& acl) {
     return principal && acl.principal != *principal && acl.principal != metadata::kEveryUser;
   });
+  return acls;
+}
+
+Reply listAcls(Call& call) {
+  CachedList<std::vector<Acl>> acls(call, "acls");
+  if (const Result<void> found = acls.orFind(findListedAcls); !found) co_return found.failure();
   Json result;
   for (const Acl& acl : pageOf(call, *acls, aclKey, result)) result["items"].push_back(aclJson(acl));
   co_return result;

@@ -9,6 +9,7 @@
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/kept_survey.h"
+#include "api/list_cache.h"
 #include "api/metadata_change.h"
 #include "api/previewed.h"
 #include "api/routes/tables.h"
@@ -113,15 +114,29 @@ Json diskProgressRow(const admin::DiskLayout& layout, const storage::MoveStatus&
           {"reason", move.failure ? Json(move.failure->message) : Json()}};
 }
 
-Reply getDiskReplicas(Call& call) {
-  auto layout = co_await authorizedLayout(call, Operation::describe);
-  if (!layout) co_return layout.failure();
+std::map<TopicIdPartition, const storage::MoveStatus*> movesById(const admin::DiskLayout& layout) {
   std::map<TopicIdPartition, const storage::MoveStatus*> moves;
-  for (const storage::MoveStatus& move : layout->moves) moves[move.id] = &move;
-  std::erase_if(layout->replicas, [&, onlyMoving = call.flag("moving")](const storage::ReplicaOnDisk& replica) {
-    return !replica.isPlaced || (onlyMoving && !moves.contains(replica.id));
-  });
-  std::ranges::sort(layout->replicas, {}, &storage::ReplicaOnDisk::name);
+  for (const storage::MoveStatus& move : layout.moves) moves[move.id] = &move;
+  return moves;
+}
+
+struct ListedReplicas : admin::DiskLayout {
+  size_t size() const { return replicas.size(); }
+};
+
+Reply getDiskReplicas(Call& call) {
+  CachedList<ListedReplicas> layout(call, "disk replicas");
+  if (!layout) {
+    auto found = co_await authorizedLayout(call, Operation::describe);
+    if (!found) co_return found.failure();
+    const auto moving = movesById(*found);
+    std::erase_if(found->replicas, [&, onlyMoving = call.flag("moving")](const storage::ReplicaOnDisk& replica) {
+      return !replica.isPlaced || (onlyMoving && !moving.contains(replica.id));
+    });
+    std::ranges::sort(found->replicas, {}, &storage::ReplicaOnDisk::name);
+    layout.set({std::move(*found)});
+  }
+  auto moves = movesById(*layout);
   const auto keyOf = [](const storage::ReplicaOnDisk& one) { return partitionKey(one.name.topic, one.name.partition); };
   Json result = Json::object();
   for (const storage::ReplicaOnDisk& replica : pageOf(call, layout->replicas, keyOf, result)) {

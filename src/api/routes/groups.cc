@@ -1,15 +1,18 @@
 // The routes that show consumer groups. group_changes.cc has those that change them.
 #include "admin/changes.h"
 #include "admin/group_status.h"
+#include "admin/lookup.h"
 #include "api/common_fields.h"
 #include "api/event_search.h"
 #include "api/group_survey.h"
 #include "api/joined_page.h"
 #include "api/lag_memory.h"
+#include "api/list_cache.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "api/sorted_page.h"
 #include "base/escape.h"
+#include "coordinator/group_coordinator.h"
 #include "monitor/groups/group_history.h"
 #include "monitor/groups/group_view.h"
 #include "monitor/groups/group_watch.h"
@@ -81,6 +84,10 @@ bool mayDescribeGroup(Call& call, const std::string& group) {
   return call.context.allows(call.principal, security::onGroup(admin::Operation::describe, group));
 }
 
+bool hasAskedState(const Call& call, GroupState state) {
+  return !call.has("state") || kafkaName(state) == call.text("state");
+}
+
 bool readsAskedTopic(Call& call, const GroupSize& group) {
   if (!call.has("topic")) return true;
   const std::string& topic = call.text("topic");
@@ -113,23 +120,40 @@ Co<void> addListedGroups(Call& call, std::vector<coordinator::GroupStatus> group
   }
 }
 
+Co<size_t> countCoordinatedGroups(admin::Context& context) {
+  size_t count = 0;
+  auto shards = admin::onEachShard(context, &admin::Context::coordinatorOf,
+                                   [](coordinator::GroupCoordinator& there) { return there.figures().groups; });
+  for (kj::Promise<size_t>& groups : shards) count += co_await groups;
+  co_return count;
+}
+
 // This broker's part of the list.
 Reply listCoordinatedGroups(Call& call) {
-  admin::GroupSizes all = co_await admin::groupSizes(call.context);
-  const bool seesAll = call.context.allows(call.principal, security::onCluster(admin::Operation::describe));
-  std::erase_if(all.groups, [&](const GroupSize& group) {
-    return !isListed(call, group.id) || (call.has("state") && kafkaName(group.state) != call.text("state")) ||
-           !readsAskedTopic(call, group) || !(seesAll || mayDescribeGroup(call, group.id));
-  });
-  Json result = Json::object();
   const auto idOf = [](const GroupSize& group) { return std::string_view(group.id); };
-  const std::vector<monitor::GroupBatch> batches = monitor::batchesOf(pageByName(call, all.groups, idOf, result));
+  const size_t count = co_await countCoordinatedGroups(call.context);
+  CachedList<std::vector<GroupSize>> groups(call, "groups", count);
+  bool isComplete = true;
+  if (!groups) {
+    admin::GroupSizes all = co_await admin::groupSizes(call.context);
+    const bool seesAll = call.context.allows(call.principal, security::onCluster(admin::Operation::describe));
+    std::erase_if(all.groups, [&](const GroupSize& group) {
+      return !isListed(call, group.id) || !hasAskedState(call, group.state) || !readsAskedTopic(call, group) ||
+             !(seesAll || mayDescribeGroup(call, group.id));
+    });
+    isComplete = all.isComplete;
+    groups.set(inKeyOrder(std::move(all.groups), idOf), isComplete);
+  }
+  Json result = Json::object();
+  const std::vector<monitor::GroupBatch> batches = monitor::batchesOf(pageByName(call, *groups, idOf, result));
   co_await reserveLagMemory(call, batches);
   for (const monitor::GroupBatch batch : batches) {
-    auto statuses = co_await monitor::statusesOf(call.context, batch, nullptr, all.isComplete);
+    auto statuses = co_await monitor::statusesOf(call.context, batch, nullptr, isComplete);
+    // The state may have changed since the list was made.
+    std::erase_if(statuses, [&](const GroupSummary& group) { return !hasAskedState(call, group.state); });
     co_await addListedGroups(call, std::move(statuses), result["items"]);
   }
-  result["complete"] = all.isComplete;
+  result["complete"] = isComplete;
   co_return std::move(result);
 }
 

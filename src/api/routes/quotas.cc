@@ -6,6 +6,7 @@
 #include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/list_cache.h"
 #include "api/metadata_change.h"
 #include "api/previewed.h"
 #include "api/routes/tables.h"
@@ -136,19 +137,25 @@ Result<metadata::QuotaEntity> requiredQuotaEntity(Call& call, security::Operatio
   return entity;
 }
 
-Reply listQuotas(Call& call) {
+Result<std::vector<QuotaRow>> findQuotaRows(Call& call) {
   using Match = admin::QuotaFilter::Match;
   const auto entity = namedQuotaEntity(call);
-  if (!entity) co_return entity.failure();
+  if (!entity) return entity.failure();
   admin::QuotaFilter filter;
   for (const auto& [type, name] : *entity) filter.parts.push_back({type, name ? Match::name : Match::theDefault, name});
   const auto entries = admin::describeQuotas(call.context, call.principal, filter);
-  if (!entries) co_return entries.failure();
+  if (!entries) return entries.failure();
   std::vector<QuotaRow> rows;
   for (const auto& [owner, values] : *entries)
     for (const auto& [key, value] : values) rows.push_back({key, {owner, value}});
+  return rows;
+}
+
+Reply listQuotas(Call& call) {
+  CachedList<std::vector<QuotaRow>> rows(call, "quotas");
+  if (const Result<void> found = rows.orFind(findQuotaRows); !found) co_return found.failure();
   Json result;
-  const std::span<const QuotaRow> page = pageOf(call, rows, quotaRowKey, result);
+  const std::span<const QuotaRow> page = pageOf(call, *rows, quotaRowKey, result);
   result["items"] = quotasJson(page);
   co_return result;
 }

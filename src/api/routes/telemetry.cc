@@ -123,6 +123,7 @@ Reply listSubscriptions(Call& call) {
   if (!resources) co_return resources.failure();
   Json result = Json::object();
   const auto nameOf = [](const metadata::ConfigResource& resource) { return std::string_view(resource.name); };
+  *resources = inKeyOrder(std::move(*resources), nameOf);
   for (const metadata::ConfigResource& resource : pageByName(call, *resources, nameOf, result)) {
     Json item = {{"subscription", distinctUtf8(resource.name)}};
     const auto entries = telemetry::describeSubscription(*call.context.image().configs(resource));

@@ -6,6 +6,7 @@
 #include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/list_cache.h"
 #include "api/metadata_change.h"
 #include "api/routes/tables.h"
 #include "api/sorted_page.h"
@@ -135,11 +136,15 @@ Co<Result<wire::TierResponse>> inspectPartition(Call& call, tier::Action action,
 }
 
 Reply getTierObjects(Call& call) {
-  const auto listed = co_await inspectPartition(call, tier::Action::list, 0);
-  if (!listed) co_return listed.failure();
+  CachedList<std::vector<TierObject>> objects(call, "tier objects");
+  if (!objects) {
+    auto listed = co_await inspectPartition(call, tier::Action::list, 0);
+    if (!listed) co_return listed.failure();
+    objects.set(std::move(listed->objects));
+  }
   Json result = Json::object();
   const auto keyOf = [](const TierObject& object) { return numberKey(object.endOffset); };
-  for (const TierObject& object : pageOf(call, listed->objects, keyOf, result))
+  for (const TierObject& object : pageOf(call, *objects, keyOf, result))
     result["items"].push_back(tierObjectRow(object));
   co_return std::move(result);
 }

@@ -7,6 +7,7 @@
 #include "api/change_effects.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/list_cache.h"
 #include "api/metadata_change.h"
 #include "api/partition_offsets.h"
 #include "api/previewed.h"
@@ -114,12 +115,16 @@ std::string usersFirstKey(const metadata::TopicRef& topic) {
 }
 
 Reply getTopics(Call& call) {
-  std::vector<metadata::TopicRef> topics = describableTopics(call);
-  std::erase_if(topics, [&](const metadata::TopicRef& topic) {
-    return !isListed(call, topic->name) || (admin::isInternal(topic->name) && !call.flag("internal"));
-  });
+  CachedList<std::vector<metadata::TopicRef>> topics(call, "topics");
+  if (!topics) {
+    std::vector<metadata::TopicRef> all = describableTopics(call);
+    std::erase_if(all, [&](const metadata::TopicRef& topic) {
+      return !isListed(call, topic->name) || (admin::isInternal(topic->name) && !call.flag("internal"));
+    });
+    topics.set(std::move(all));
+  }
   Json result = Json::object();
-  const auto page = pageOf(call, topics, usersFirstKey, result);
+  const auto page = pageOf(call, *topics, usersFirstKey, result);
   co_await addTopicRows(call, page, result);
   co_return std::move(result);
 }

@@ -9,6 +9,7 @@
 #include "api/body_access.h"
 #include "api/common_fields.h"
 #include "api/joined_page.h"
+#include "api/list_cache.h"
 #include "api/previewed.h"
 #include "api/routes/tables.h"
 #include "api/sorted_page.h"
@@ -28,23 +29,33 @@ bool differs(const Call& call, std::string_view argument, int64_t present) {
 
 // --- transactional ids
 
-// This broker's part of the list.
-Reply listCoordinatedTransactions(Call& call) {
+Co<Result<std::vector<std::string>>> findListedTransactions(Call& call) {
   wire::ListTransactionsRequest filter;
   if (call.has("state")) filter.stateFilters = {call.text("state")};
   if (call.has("older_than_ms")) filter.durationFilter = call.integer("older_than_ms");
   const auto listed = co_await admin::listTransactions(call.context, call.principal, std::move(filter));
   if (listed.errorCode != Error::none) co_return listed.errorCode;
-  std::vector<std::string_view> ids;
+  std::vector<std::string> ids;
   for (const auto& transaction : listed.transactionStates) {
     // The filter takes an id that has begun no transaction for a very old one.
     if (call.has("older_than_ms") && transaction.transactionState == "Empty") continue;
     if (isListed(call, transaction.transactionalId)) ids.push_back(transaction.transactionalId);
   }
   std::ranges::sort(ids);
+  co_return inKeyOrder(std::move(ids), std::identity());
+}
+
+// This broker's part of the list.
+Reply listCoordinatedTransactions(Call& call) {
+  CachedList<std::vector<std::string>> ids(call, "transactions");
+  if (!ids) {
+    Result<std::vector<std::string>> found = co_await findListedTransactions(call);
+    if (!found) co_return found.failure();
+    ids.set(std::move(*found));
+  }
   Json result = Json::object();
   std::vector<kj::Promise<Result<admin::TransactionDescription>>> pending;
-  for (const std::string_view id : pageByName(call, ids, std::identity(), result))
+  for (const std::string_view id : pageByName(call, *ids, std::identity(), result))
     pending.push_back(admin::describeTransaction(call.context, call.principal, std::string(id)));
   bool isComplete = true;
   for (auto& promise : pending) {

@@ -4,6 +4,7 @@
 #include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/list_cache.h"
 #include "api/metadata_change.h"
 #include "api/routes/tables.h"
 #include "base/escape.h"
@@ -63,10 +64,15 @@ Json userJson(std::string_view name, const std::map<int8_t, int32_t>& iterations
   return {{"user", name}, {"credentials", std::move(credentials)}};
 }
 
-Reply listUsers(Call& call) {
+Result<std::vector<admin::UserDescription>> findListedUsers(Call& call) {
   auto users = admin::describeUsers(call.context, call.principal, {});
-  if (!users) co_return users.failure();
-  std::erase_if(*users, [&](const admin::UserDescription& user) { return !isListed(call, user.name); });
+  if (users) std::erase_if(*users, [&](const admin::UserDescription& user) { return !isListed(call, user.name); });
+  return users;
+}
+
+Reply listUsers(Call& call) {
+  CachedList<std::vector<admin::UserDescription>> users(call, "users");
+  if (const Result<void> found = users.orFind(findListedUsers); !found) co_return found.failure();
   Json result;
   const auto keyOf = [](const admin::UserDescription& user) { return bytesKey(user.name); };
   for (const admin::UserDescription& user : pageOf(call, *users, keyOf, result))
