@@ -31,6 +31,7 @@ LEFT_OUT = {
     "meets a leak inside MIT Kerberos": ["kerberos:an_expired_ticket_*"],
     "loads a plugin into Python": ["store:*", "store_credentials:*"],
     "preloads a library": [
+        "api_costs:a_record_takes_few_*", "api_costs:*_of_a_long_list_*",
         "client_state:a_group_without_members_and_offsets_*", "client_state:silent_producers_make_room_*", "client_state:a_node_carries_*",
         "dropped_connections:produce_needs_no_tcp_info",
         "durability:power_cuts_*", "journal:power_cuts_*", "replicas:power_cuts_*",
