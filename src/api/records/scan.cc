@@ -137,8 +137,8 @@ Reply answerBounds(Call& call) {
 
 constexpr int64_t kScanBytesMax = 8_MiB;
 constexpr Duration kScanTimeMax = 500ms;
-constexpr size_t kScanResultBytesMax = 4_MiB;  // the last record may pass it
-constexpr size_t kScanResultRecordsMax = 12'000;
+constexpr size_t kScanResultBytesMax = 4_MiB;    // the last record may pass it
+constexpr size_t kScanResultRecords = 2000;      // without records_max
 constexpr size_t kFilteredJsonBytesMax = 4_MiB;  // the parser takes up to 15 times as much memory
 constexpr int kFilterProgramSizeMax = 10'000;
 // Nothing interrupts a match. At worst, RE2 runs every instruction of a pattern for every byte.
@@ -201,7 +201,7 @@ struct ScanState {
   std::optional<size_t> cutBytes;
   bool showsStored = false, isAsText = false;
   RecordJson writer;
-  size_t bytes = 0, records = 0;  // of the result
+  size_t bytes = 0, records = 0, recordsMax = 0;  // of the result
 };
 
 // The fields `matches` and `not_numbers`, or null.
@@ -220,7 +220,7 @@ class RecordCollector final : public RecordVisitor {
   RecordCollector(std::shared_ptr<ScanState> scan, size_t limit) : scan_(std::move(scan)), limit_(limit) {}
 
   bool isFull() const override {
-    return count_ >= limit_ || scan_->bytes >= kScanResultBytesMax || scan_->records >= kScanResultRecordsMax;
+    return count_ >= limit_ || scan_->bytes >= kScanResultBytesMax || scan_->records >= scan_->recordsMax;
   }
   Result<void> visit(const PrintedRecord& record, const record::RecordView& stored) override {
     ScanState& scan = *scan_;
@@ -287,6 +287,7 @@ Reply answerScan(Call& call) {
   const auto scan = std::make_shared<ScanState>();
   scan->filter = std::move(*filter);
   if (call.has("cut_bytes")) scan->cutBytes = call.integer("cut_bytes");
+  scan->recordsMax = call.arguments.value("records_max", kScanResultRecords);
   scan->showsStored = call.flag("as_stored");
   scan->isAsText = call.flag("as_text");
   PartitionReader reader(

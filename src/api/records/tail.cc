@@ -148,6 +148,7 @@ Co<void> Tail::watch(NodeId leader, std::vector<size_t> inputs) {
 
 Co<Failure> tailRecords(TopicReader& reader, EventSink& events, std::vector<FoundRecord> first, Json opening) {
   reader.patience = 0s;  // a partition without a leader must not hold up the others
+  reader.scanArguments["records_max"] = 2 * kTailPageRecordsMax;
   Tail tail(reader, events);
   co_await events.open();
   co_await tail.send(std::move(first), std::move(opening));
