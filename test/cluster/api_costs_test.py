@@ -5,6 +5,7 @@ import itertools
 import json
 import random
 import statistics
+import time
 
 from support import openmetrics
 from support.allocation_counter import AllocationCounter
@@ -87,6 +88,21 @@ def test_a_record_takes_few_allocations_on_its_way_in_and_out():
         assert [sent for sent, _ in cursors] == list(range(0, count, 500))
         for sent, cursor in cursors:
             assert api.get(path, cursor=cursor, limit=1)["records"] == [streamed[sent]]
+
+
+def test_tails_that_are_not_read_leave_memory_for_other_reads():
+    with api_node(*SMALL) as node, contextlib.ExitStack() as tails:
+        path = create(node.api, "long", 2)
+        for _ in range(11):
+            post_all(node.api, path, [{"value": "x" * 800}] * 1000)
+        streams = []
+        for _ in range(6):
+            streams.append(tails.enter_context(node.api.events(path, offset=0)))
+            time.sleep(0.2)  # a slow page would keep the tail's pages small
+        node.api.get(path, limit=1)
+        # If that read had waited for memory, the broker would have closed a tail.
+        for stream in streams:
+            assert len(list(itertools.islice(stream, 11_000))) == 11_000
 
 
 def test_both_parsers_of_a_body_agree():

@@ -6,6 +6,7 @@
 
 #include "api/records/filter_arguments.h"
 #include "api/records/page.h"
+#include "api/service.h"
 
 namespace mq::api {
 namespace {
@@ -24,6 +25,13 @@ bool endsTail(Error error) {
   return error == Error::topicAuthorizationFailed || error == Error::corruptMessage ||
          error == Error::invalidRegularExpression || error == Error::messageTooLarge ||
          error == Error::unsupportedVersion || error == Error::unknownServerError;
+}
+
+// A client that stops reading holds its page. So large pages may take only a small part of its user's memory.
+bool hasRoomForLargePage(Call& call) {
+  Budget::Share spare(call.service.budgets().responseBytes, call.principal);
+  spare.resize(3 * kPageBytesMax);
+  return spare.hasRoom();
 }
 
 // What a tail lacks. Its client learns of a change also while no record comes.
@@ -113,7 +121,8 @@ Co<Failure> Tail::follow() {
 Co<void> Tail::sendPage() {
   const std::vector<int64_t> before = reader_.positions();
   const Instant quickUntil = context_.shard().now() + kTailQuickPage;
-  std::vector<FoundRecord> records = co_await readPage(reader_, Direction::forward, pageRecords_);
+  const size_t limit = hasRoomForLargePage(reader_.call()) ? pageRecords_ : kTailGroupRecords;
+  std::vector<FoundRecord> records = co_await readPage(reader_, Direction::forward, limit);
   const bool isEmpty = records.empty(), hasBacklog = records.size() >= kTailGroupRecords;
   if (!isEmpty || gapsOf(reader_) != sentGaps_) co_await send(std::move(records), Json::object());
   const bool mayGrow = hasBacklog && context_.shard().now() < quickUntil;
