@@ -157,6 +157,23 @@ def test_a_later_page_of_a_long_list_does_not_visit_all_items():
             assert {page["total"] for page in listed} == {total + 1}
 
 
+def test_a_later_page_shows_only_transactions_that_match_its_filters():
+    with api_node(*SMALL) as node, Client(node.port) as client:
+        create(node.api, "t0")
+        client.call("FindCoordinator", 1, key="x", keyType=1)
+
+        def initialize(name):
+            answer = client.call("InitProducerId", 1, transactionalId=name, transactionTimeoutMs=60_000)
+            return answer.errorCode == 0 and answer
+
+        producers = [eventually(lambda n=n: initialize(f"x{n:03}"), WITHIN) for n in range(600)]
+        after = node.api.get("/transactions", state="Empty", limit=590)["next"]
+        client.call("AddPartitionsToTxn", 1, v3AndBelowTransactionalId="x599", v3AndBelowProducerId=producers[-1].producerId,
+                    v3AndBelowProducerEpoch=producers[-1].producerEpoch, v3AndBelowTopics=[{"name": "t0", "partitions": [0]}])
+        items = node.api.get("/transactions", state="Empty", after=after)["items"]
+        assert [item["state"] for item in items] == ["Empty"] * 9
+
+
 def test_a_cached_list_serves_only_its_user_and_only_while_that_is_allowed():
     secured = {"authorizer.class.name": "StandardAuthorizer", "super.users": "User:admin"}
     with with_api(1, SaslNode(secured, start=False)).start() as node:

@@ -51,7 +51,8 @@ Reply listCoordinatedTransactions(Call& call) {
   if (!ids) {
     Result<std::vector<std::string>> found = co_await findListedTransactions(call);
     if (!found) co_return found.failure();
-    ids.set(std::move(*found));
+    // A later page must not show a transaction that has stopped matching these filters.
+    ids.set(std::move(*found), !call.has("state") && !call.has("older_than_ms"));
   }
   Json result = Json::object();
   std::vector<kj::Promise<Result<admin::TransactionDescription>>> pending;
