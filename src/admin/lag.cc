@@ -38,7 +38,7 @@ FirstTime timeOfFirst(Bytes batches, int64_t offset, int64_t end) {
     record::NextBatch next = record::peekBatch(batches);
     if (next.kind != record::NextBatch::Kind::whole) return {};
     record::BatchView batch(next.batch);
-    bool isRecord = !batch.isControl() && batch.lastOffset().value() >= offset;
+    bool isRecord = !batch.isControl() && batch.recordCount() > 0 && batch.lastOffset().value() >= offset;
     if (isRecord)
       return {.ms = batch.maxTimestamp().value() < 0 ? std::nullopt : std::optional(batch.maxTimestamp().value())};
     if (batch.nextOffset().value() >= end) return {.nothingLeft = true};

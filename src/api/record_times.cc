@@ -49,7 +49,8 @@ int64_t lookUpTime(replica::Partition& partition, Offset from, std::vector<stora
     const admin::FirstTime first = admin::timeOfFirst(header, from.value(), end.value());
     if (first.nothingLeft) return kOnlyMarkersLeft;
     const record::BatchView batch(header);
-    if (!batch.isControl()) return first.ms.value_or(kTimeUnknown);
+    // Compaction keeps a producer's last batch even without records.
+    if (!batch.isControl() && batch.recordCount() > 0) return first.ms.value_or(kTimeUnknown);
     from = batch.nextOffset();
   }
   return kTimeUnknown;
