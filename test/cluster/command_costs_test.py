@@ -10,9 +10,11 @@ from support.codec import decode_response
 from support.consumers import QUICK
 from support.group_members import PATIENT, ClassicMember, ConsumerMember, Outsider, ShareAdmin, append
 from support.logins import flags
+from support.metrics import Watched
 from support.node import Node
 from support.proxy import Proxy, Session, with_versions
 from support.records import Client
+from support.wire import eventually
 
 FETCH, OFFSET_FETCH, FIND_COORDINATOR, DESCRIBE_GROUPS, API_VERSIONS, EXPLAIN = 1, 9, 10, 15, 18, 23001
 INVALID_REQUEST = 42
@@ -130,6 +132,36 @@ def test_the_brokers_totals_equal_those_of_the_command():
             assert totals(node.address) == totals(proxy.address)
             assert [(row["group"], row["members"], row["lagSeconds"], row["unknown"]) for row in totals(node.address)] == [
                 ("beyond", 0, 1, 1), ("classic", 1, 2, 0), ("consumer", 1, 2, 0), ("done", 0, 0, 0), ("marker", 0, 0, 0), ("share", 0, 1, 0)]
+
+
+def check_age_after_compaction(*producer_flags):
+    with Watched(*QUICK, "--set", "log.cleaner.backoff.ms=50", start=False) as node, Proxy(node, WithoutRoutes) as proxy:
+        proxy.versions, proxy.fetched = {}, collections.Counter()
+        node.start().mq(*"topic create t -c cleanup.policy=compact -c segment.ms=100 -c min.cleanable.dirty.ratio=0".split())
+
+        def put(hours):
+            record = {"key": "k", "value": str(hours), "ts": int(time.time() * 1000) - hours * HOUR_MS}
+            node.mq("produce", "t", "-J", *producer_flags, input=json.dumps(record))
+
+        def is_compacted():
+            put(1)
+            return "5" not in node.mq("consume", "t", "-e", "-o", "start").stdout.split()
+        put(5)
+        node.mq("group", "import", input=offset_lines(1, 1, lambda _: 0))
+        assert eventually(lambda: re.search(r'lag_seconds\{.*"g0".*\} 18\d{3}\b', node.get("/metrics")[2]), 30)
+        assert eventually(is_compacted, 30, 0.2)
+        for broker in node.address, proxy.address:
+            for subject in "--all", "g0":
+                row, = rows(node.mq("group", "lag", subject, "-J", "-b", broker))
+                assert round(float(row["lagSeconds"]) / 3600) == 1, (broker, subject, row)
+
+
+def test_a_record_that_compaction_has_removed_has_no_age():
+    check_age_after_compaction("--no-idempotent")
+
+
+def test_a_batch_that_compaction_has_emptied_has_no_age():
+    check_age_after_compaction()
 
 
 def test_the_lag_needs_only_describe_and_a_hidden_topic_stays_unknown():

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "admin/context.h"
 #include "admin/group_status.h"
 #include "base/saturating.h"
 #include "coordinator/group_coordinator.h"
@@ -198,7 +199,20 @@ kj::Promise<void> GroupWatch::requestSample() {
 }
 
 Co<LagReading> GroupWatch::measure(std::vector<GroupLag> groups) {
-  for (GroupLag& group : groups) addEarlierTimes(group);
+  // Compaction may have removed the record whose time a sample has read.
+  std::map<std::string, bool> compacts;
+  const auto isCompacted = [&](const auto& unread) {
+    const auto [at, isNew] = compacts.try_emplace(unread.first.topic);
+    if (isNew) {
+      const auto overrides = context_.image().topicConfigs(at->first);
+      at->second = config::resolveTopic(context_.settings().topicDefaults, *overrides).cleanup.compacts;
+    }
+    return at->second;
+  };
+  for (GroupLag& group : groups) {
+    addEarlierTimes(group);
+    std::erase_if(group.firstUnread, isCompacted);
+  }
   return measureLags(context_, leaders_, std::move(groups), kClientTimeBudget);
 }
 
