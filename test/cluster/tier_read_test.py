@@ -196,6 +196,21 @@ def test_a_broken_object_is_never_served_and_resets_no_reader():
         node.mq("tier", "verify")
 
 
+def test_verify_and_list_need_only_two_connections():
+    with DirectoryStore() as store, Node(*store.arguments) as node:
+        create(node, "t", 12, **TIERED)
+        for partition in range(12):
+            fill(node, "t", 0, 100, partition)
+        wait_tiered(node, "t")
+        unlimited = {command: rows(node, "tier", command) for command in ("list", "verify")}
+        for limit in (settings(max_connections_per_ip=2), settings(max_connections_per_ip=100, max_connections=2)):
+            node.stop()
+            node.arguments += limit
+            node.start()
+            for command, expected_rows in unlimited.items():  # the node may still count the last command's connections
+                assert eventually(lambda: rows(node, "tier", command, check=False, timeout=20) == expected_rows, 20), limit
+
+
 def test_without_the_store_only_reads_of_tiered_records_fail():
     with DirectoryStore() as store, Node(*store.arguments, "--set", "remote.log.request.timeout.ms=1000") as node:
         create(node, "t", **TIERED)

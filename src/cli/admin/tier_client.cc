@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::chrono::minutes kStoreRequestTimeout{15};
 constexpr size_t kInspectionConnections = 8;  // a broker serves the requests of one connection in a row
+constexpr std::chrono::milliseconds kConnectionLookInterval{20};
 constexpr std::chrono::seconds kProgressLineInterval{5};
 
 ClientOptions patientOptions(const Arguments& arguments) {
@@ -50,6 +51,7 @@ wire::TierResponse TierClient::require(tier::Action action, wire::TierRequest re
 
 void TierClient::inspect(tier::Action action, std::span<const wire::TierResponse::TierPartition> partitions,
                          std::string_view verb, const std::function<void(size_t, wire::TierResponse)>& take) {
+  if (partitions.empty()) return;
   std::mutex mutex;
   std::atomic<size_t> next = 0;
   std::atomic<bool> hasFailed = false;
@@ -64,18 +66,31 @@ void TierClient::inspect(tier::Action action, std::span<const wire::TierResponse
       take(index, std::move(step));
     } while (request.offset >= 0 && !hasFailed);
   };
-  const auto work = [&, options = patient_.options()] {
+  const auto hasWork = [&] { return next < partitions.size() && !hasFailed; };
+  const auto work = [&](Client& client) {
     try {
-      Client client(options);
       for (size_t index = next++; index < partitions.size() && !hasFailed; index = next++) inspectOne(client, index);
     } catch (...) {
       hasFailed = true;
       throw;
     }
   };
-  std::vector<std::future<void>> workers(std::min(partitions.size(), kInspectionConnections));
-  for (std::future<void>& worker : workers) worker = std::async(std::launch::async | std::launch::deferred, work);
-  for (std::future<void>& worker : workers) worker.get();
+  // A broker at a limit of connections refuses the further ones or lets them wait. The first one can do all the work.
+  requireTierSupport(patient_);
+  const auto help = [&, options = patient_.options()] {
+    Client client(options);
+    try {
+      while (!client.tryConnect(options.brokers.front(), kConnectionLookInterval))
+        if (!hasWork()) return;
+    } catch (const CommandError&) {
+      return;
+    }
+    work(client);
+  };
+  std::vector<std::future<void>> helpers(std::min(partitions.size(), kInspectionConnections) - 1);
+  for (std::future<void>& helper : helpers) helper = std::async(std::launch::async | std::launch::deferred, help);
+  work(patient_);
+  for (std::future<void>& helper : helpers) helper.get();
 }
 
 StepProgress::StepProgress() : printed_(std::chrono::steady_clock::now()) {}
