@@ -5,6 +5,8 @@
 
 #include <kj/debug.h>
 
+#include "runtime/shortage.h"
+
 namespace mq::link {
 
 void LastValues::add(bool isLocal, std::string_view key, Offset value) {
@@ -57,12 +59,18 @@ void LastValues::writeRun() {
   const Bytes bytes(reinterpret_cast<const uint8_t*>(keys_.data()), keys_.size() * sizeof(Key));
   hasLostKeys_ |= files_.space(options_.directory).available < options_.freeBytesMin + bytes.size();
   if (hasLostKeys_) return clear();
-  if (file_ == nullptr) {
-    file_ = files_.open(options_.directory + "/" + options_.fileName, OpenMode::create);
-    files_.remove(file_->path());
-  }
   const uint64_t first = runs_.empty() ? 0 : runs_.back().end;
-  file_->write(first * sizeof(Key), bytes);
+  try {
+    if (file_ == nullptr) {
+      file_ = files_.open(options_.directory + "/" + options_.fileName, OpenMode::create);
+      files_.remove(file_->path());
+    }
+    file_->write(first * sizeof(Key), bytes);
+  } catch (const kj::Exception& error) {
+    if (!isNoSpace(error) || isShortage(error)) throw;
+    hasLostKeys_ = true;  // the free space shows neither a user's quota nor a lack of inodes
+    return clear();
+  }
   runs_.push_back({first, first + keys_.size()});
   keys_.clear();
 }

@@ -1,6 +1,7 @@
 #include "link/cutover/last_values.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <map>
 #include <set>
 
@@ -80,6 +81,20 @@ TEST_CASE("LastValues needs no disk for few keys, and reports keys for which the
   for (int64_t offset = 0; offset < 1000; ++offset) both.add(true, static_cast<uint64_t>(offset) % 50, Offset(offset));
   CHECK(!both.keys.hasLostKeys());
   for (uint64_t key = 0; key < 200; ++key) both.add(true, key, Offset(1000));
+  CHECK(both.keys.hasLostKeys());
+}
+
+TEST_CASE("LastValues takes an exceeded quota for a lack of room, and throws an I/O error") {
+  KeysOnDisk both(100);
+  const auto addKeysWhileWritesFail = [&](int error) {
+    both.disk.setFault([error](sim::DiskOperation operation, const std::string&) {
+      return operation == sim::DiskOperation::write ? error : 0;
+    });
+    for (uint64_t key = 0; key < 200; ++key) both.add(true, key, Offset(0));
+  };
+  CHECK_THROWS(addKeysWhileWritesFail(EIO));
+  CHECK(!both.keys.hasLostKeys());
+  addKeysWhileWritesFail(EDQUOT);
   CHECK(both.keys.hasLostKeys());
 }
 
