@@ -273,6 +273,13 @@ def test_a_cluster_that_grows_and_loses_a_broker():
         sh.follow(f"mq reassign move many --to 2 --wait 0 {at}", 3)
 
 
+def test_a_broker_without_replicas():
+    with Quorum(1) as cluster, Reader() as sh:
+        sh(f"mq topic create t -p 4 -b {cluster[1].address}")
+        cluster.add(2)
+        sh.paste(advice(cluster[1], "broker-empty"))
+
+
 def test_the_last_good_replica_is_lost():
     with Quorum(1, *QUICK) as cluster, Reader() as sh:
         first, stale, last = cluster[1], cluster.add(2), cluster.add(3)

@@ -332,7 +332,7 @@ class Doctor {
         continue;
       Finding& finding =
           add("broker-empty", fmt::format("broker {} has no replicas, and the others have {}", node.id, replicas), {},
-              {"see whether the controller will move replicas to it: mq cluster balance --status"});
+              {"see whether the controller will move replicas to it", facts_.suggest("cluster balance --status")});
       finding.involves = brokerSubjects({node.id});
       finding.next = "mq broker list";
     }
