@@ -59,13 +59,17 @@ struct SliceRig {
   }
 };
 
-void withSliceRig(const std::function<kj::Promise<void>(SliceRig&)>& body) {
+using SliceTest = Co<void> (*)(SliceRig&);
+
+Co<void> runOnRig(Shard& shard, SliceTest body) {
+  SliceRig rig;
+  co_await rig.open(shard);
+  co_await body(rig);
+}
+
+void withSliceRig(SliceTest body) {
   TestLog log;
-  UvNode({.shards = 1, .seed = 1}, log).run([&](Shard& shard) -> Co<void> {
-    SliceRig rig;
-    co_await rig.open(shard);
-    co_await body(rig);
-  });
+  UvNode({.shards = 1, .seed = 1}, log).run([body](Shard& shard) { return runOnRig(shard, body); });
 }
 
 TEST_CASE("sendWithSlices: slices in a file, in its tail, across both and decompressed arrive in order") {
