@@ -220,7 +220,7 @@ def test_the_defaults_of_neither_cluster_delete_records_of_the_other():
             create(old, "archive", **inheriting)
             fill(old, "archive", 0, 300)
             end = wait_tiered(old, "archive")[0]["tieredEnd"]
-            old.mq("config", "set", "log.retention.bytes=999999", "message.max.bytes=77777", "balance.mode=off")
+            old.mq("config", "set", "log.retention.bytes=999999", "message.max.bytes=77777")
         with Node(*store.arguments) as node, Reader(node) as reader:
             create(node, "mine")
             node.mq("config", "set", "message.max.bytes=88888")
@@ -229,9 +229,16 @@ def test_the_defaults_of_neither_cluster_delete_records_of_the_other():
             names = "retention.ms", "retention.bytes", "max.message.bytes"
             assert [setting(node, name, "-t", "archive") for name in names] == ["-1", "999999", "77777"], told
             assert [setting(node, name, "-t", "mine") for name in names] == ["604800000", "-1", "88888"]
-            node.mq("config", "set", "balance.mode=repair")
-            assert setting(node, "balance.mode", "-t", "archive") == "repair"
             assert reader.values("archive", 0, end) == expected(0, end)
+
+
+def test_a_restored_topic_follows_the_balance_mode_of_its_new_cluster():
+    with DirectoryStore() as store:
+        with lost_cluster(store, *settings(balance_mode="off")):
+            pass
+        with Node(*store.arguments) as node:
+            restore(node, "t")
+            assert setting(node, "balance.mode", "-t", "t") == "on"
 
 
 def test_a_dry_run_names_the_records_that_have_expired_since_the_loss():
