@@ -1,5 +1,5 @@
 project('mq', 'cpp', 'c',
-  version: '0.9.0',
+  version: '0.10.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
   default_options: ['warning_level=3', 'buildtype=debugoptimized', 'b_ndebug=false', 'b_lundef=false',
