@@ -22,9 +22,9 @@ size_t classOfRatio(size_t plainBytes, size_t bytes) {
   return static_cast<size_t>(std::clamp(24 * std::log2(ratioOf(plainBytes, bytes)), 1.0, 254.0));
 }
 
-bool isWorthStoring(size_t plainBytes, size_t bytes) { return bytes <= plainBytes - plainBytes / kAutoGain; }
-
 }  // namespace
+
+bool isWorthStoring(size_t plainBytes, size_t bytes) { return bytes <= plainBytes - plainBytes / kAutoGain; }
 
 bool Lz4Speeds::isWorthTrying(uint64_t source) {
   constexpr uint32_t kUnshrunkTried = 16, kTriedOneIn = 17;  // a prime, so that no short pattern of batches hides

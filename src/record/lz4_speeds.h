@@ -13,6 +13,9 @@
 
 namespace mq::record {
 
+// Whether records that compress to `bytes` are stored compressed.
+bool isWorthStoring(size_t plainBytes, size_t bytes);
+
 class Lz4Speeds {
  public:
   // After several batches in a row that did not shrink, only a few are tried until one does.

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "record/lz4_speeds.h"
 #include "record/records.h"
 
 namespace mq::record {
@@ -57,8 +58,8 @@ Result<MutableBytes> storedForm(MutableBytes batch, const BatchFacts& facts, con
     else
       workspace.compressor.compress(codec, wanted.level, facts.plainRecords, rewritten);
     if (change && rewritten.size() > rules.batchBytesMax) return tooLargeToStore(rewritten.size(), codec, rules);
-    const bool wasTried = rewritten.size() > Layout::kHeaderBytes;
-    if (change || (wasTried && rewritten.size() <= batch.size() - facts.plainRecords.size() / kAutoGain)) {
+    const size_t compressedBytes = rewritten.size() - Layout::kHeaderBytes;  // 0 if lz4 was not tried
+    if (change || (compressedBytes > 0 && isWorthStoring(facts.plainRecords.size(), compressedBytes))) {
       setTimestampsUnsealed(rewritten, rules.timestampType, facts.maxTimestamp);
       setLengthAndCrc(rewritten);
       return MutableBytes(rewritten);
