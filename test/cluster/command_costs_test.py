@@ -121,17 +121,21 @@ def test_the_brokers_totals_equal_those_of_the_command():
         fill_by_the_hour(node.start(), 2, 2)
         node.mq("topic", "create", "markers")
         node.mq("produce", "markers", "--txn", "x", input="a\n")
+        node.mq("topic", "create", "gone")
         with ClassicMember(node, "classic", "t").join().commit({0: 12}), ConsumerMember(node, "consumer", "t").join(), \
                 Outsider(node, "beyond", "t").commit({0: 99, 1: 10}), Outsider(node, "marker", "markers").commit({0: 1}), \
-                Outsider(node, "done", "t").commit({1: 20}), ShareAdmin(node, "share", "t") as share:
+                Outsider(node, "done", "t").commit({1: 20}), ShareAdmin(node, "share", "t") as share, \
+                ClassicMember(node, "orphan", "gone").join():
             assert share.reset(15) == 0
+            node.mq("topic", "delete", "gone", "--yes")
 
             def totals(broker):
                 result, _ = run(node, f"group lag --all -J -b {broker}")
-                return [row | {"lagSeconds": round(float(row["lagSeconds"]) / 3600)} for row in rows(result)]
+                return [row | {"lagSeconds": row["lagSeconds"] and round(float(row["lagSeconds"]) / 3600)} for row in rows(result)]
             assert totals(node.address) == totals(proxy.address)
             assert [(row["group"], row["members"], row["lagSeconds"], row["unknown"]) for row in totals(node.address)] == [
-                ("beyond", 0, 1, 1), ("classic", 1, 2, 0), ("consumer", 1, 2, 0), ("done", 0, 0, 0), ("marker", 0, 0, 0), ("share", 0, 1, 0)]
+                ("beyond", 0, 1, 1), ("classic", 1, 2, 0), ("consumer", 1, 2, 0), ("done", 0, 0, 0), ("marker", 0, 0, 0),
+                ("orphan", 1, None, 1), ("share", 0, 1, 0)]
 
 
 def check_age_after_compaction(*producer_flags):

@@ -95,6 +95,12 @@ bool readsAskedTopic(Call& call, const GroupSize& group) {
          call.context.allows(call.principal, security::onTopic(admin::Operation::describe, topic));
 }
 
+bool subscribesToMissingTopic(const coordinator::GroupStatus& group, const metadata::Image& image) {
+  const auto isMissing = [&image](const std::string& topic) { return image.topic(topic) == nullptr; };
+  return std::ranges::any_of(group.members,
+                             [&](const auto& member) { return std::ranges::any_of(member.subscribed, isMissing); });
+}
+
 Co<void> addListedGroups(Call& call, std::vector<coordinator::GroupStatus> groups, Json& items) {
   std::vector<monitor::GroupLag> lags;
   std::vector<bool> isPartlyHidden;
@@ -114,8 +120,9 @@ Co<void> addListedGroups(Call& call, std::vector<coordinator::GroupStatus> group
     const bool isHidden = !mayDescribeGroup(call, groups[i].id);
     if (isHidden) items.back()["member_count"] = nullptr;
     const auto hasAge = [](const auto& partition) { return partition.second.ms.has_value(); };
-    items.back()["lag_complete"] =
-        !isHidden && !isPartlyHidden[i] && std::ranges::all_of(reading.groups[i].lags, hasAge);
+    items.back()["lag_complete"] = !isHidden && !isPartlyHidden[i] &&
+                                   std::ranges::all_of(reading.groups[i].lags, hasAge) &&
+                                   !subscribesToMissingTopic(groups[i], call.context.image());
     if (pace.isDue()) co_await pace.pause();
   }
 }
