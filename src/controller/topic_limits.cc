@@ -151,15 +151,18 @@ bool isWithoutLimits(const metadata::Image& image, std::string_view name) {
 std::vector<AppliedRule> rulesOfTopic(const metadata::Image* image, std::string_view topic) {
   std::vector<AppliedRule> rules;
   if (image == nullptr || !hasLimits(*image) || isWithoutLimits(*image, topic)) return rules;
-  forEachLimit(*image, [&](const std::string& prefix, const metadata::Configs& entries) {
-    if (!topic.starts_with(prefix)) return;
-    for (const auto& [key, text] : entries) {
+  metadata::ConfigResource limit{metadata::ResourceType::limit, ""};
+  for (size_t length = 0; length <= topic.size(); ++length) {
+    limit.name = topic.substr(0, length);
+    const metadata::ConfigsRef* entries = image->allConfigs().find(limit);
+    if (entries == nullptr) continue;
+    for (const auto& [key, text] : **entries) {
       Result<LimitRule> rule = parseLimitRule(key, text);
       if (!rule) continue;
       if (key != kLimitTotal) std::erase_if(rules, [&](const AppliedRule& other) { return other.key == rule->key; });
-      rules.push_back({std::move(*rule), prefix});
+      rules.push_back({std::move(*rule), limit.name});
     }
-  });
+  }
   std::vector<AppliedRule> ordered;
   const auto take = [&](std::string_view key) {
     std::ranges::copy_if(rules, std::back_inserter(ordered), [&](const AppliedRule& rule) { return rule.key == key; });
