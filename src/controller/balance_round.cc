@@ -393,8 +393,10 @@ class RoundPlanner : ReplicaLayout {
     Partition* choice = nullptr;
     std::pair<int64_t, int64_t> rankOfChoice;
     for (const auto& [topic, share] : brokers_.at(from).topics) {
+      const int64_t surplus = share.holds - shareOf(to, topic).holds;
+      if (choice != nullptr && surplus < rankOfChoice.first) continue;
       for (Partition* partition : share.chosen) {
-        const std::pair rank(share.holds - shareOf(to, topic).holds, partition->bytes);
+        const std::pair rank(surplus, partition->bytes);
         if ((choice != nullptr && rank <= rankOfChoice) || 2 * partition->weight() > gap ||
             hasBroker(partition->next, to))
           continue;
