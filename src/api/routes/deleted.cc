@@ -8,6 +8,7 @@
 #include "api/common_fields.h"
 #include "api/event_search.h"
 #include "api/kept_survey.h"
+#include "api/list_cache.h"
 #include "api/previewed.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
@@ -37,25 +38,30 @@ uint64_t tieredBytesOfKeptTopic(const metadata::Image& image, const TopicId& id)
   return bytes;
 }
 
+using KeptRows = std::vector<std::pair<std::string, Json>>;  // with their sort keys
+
 Reply getDeleted(Call& call) {
   if (auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
-  const metadata::ImageRef image = call.context.feed().image();
-  std::vector<Kept> all = allKept(*image, call.context.settings().restoreWindowMs);
-  std::erase_if(all, [&](const Kept& kept) { return !isListed(call, kept.name); });
-  std::vector<std::pair<std::string, Kept>> sorted;
-  sorted.reserve(all.size());
-  for (const Kept& kept : all) sorted.emplace_back(keptSortKey(kept), kept);
-  std::ranges::sort(sorted, {}, [](const auto& row) -> const std::string& { return row.first; });
+  CachedList<KeptRows> rows(call, "deleted");
   KeptSurvey survey;
-  if (!sorted.empty()) survey = co_await surveyKept(call);
-  Json result = {{"unavailable_brokers", nodeList(survey.unavailableBrokers)}};
-  for (const auto& [key, kept] : pageOf(call, sorted, [](const auto& row) { return row.first; }, result)) {
-    const KeptBytes& bytes = survey.byTopicId[kept.id.toString()];
-    Json row = keptRow(kept);
-    row["bytes"] = bytes.local;
-    row["tiered_bytes"] = kept.isTopic ? tieredBytesOfKeptTopic(*image, kept.id) : bytes.tiered;
-    result["items"].push_back(std::move(row));
+  if (!rows) {
+    const metadata::ImageRef image = call.context.feed().image();
+    std::vector<Kept> all = allKept(*image, call.context.settings().restoreWindowMs);
+    std::erase_if(all, [&](const Kept& kept) { return !isListed(call, kept.name); });
+    if (!all.empty()) survey = co_await surveyKept(call);
+    KeptRows found;
+    for (const Kept& kept : all) {
+      const KeptBytes& bytes = survey.byTopicId[kept.id.toString()];
+      Json& row = found.emplace_back(keptSortKey(kept), keptRow(kept)).second;
+      row["bytes"] = bytes.local;
+      row["tiered_bytes"] = kept.isTopic ? tieredBytesOfKeptTopic(*image, kept.id) : bytes.tiered;
+    }
+    std::ranges::sort(found, {}, &KeptRows::value_type::first);
+    rows.set(std::move(found), survey.unavailableBrokers.empty());
   }
+  Json result = {{"unavailable_brokers", nodeList(survey.unavailableBrokers)}};
+  for (const auto& [key, row] : pageOf(call, *rows, [](const auto& one) { return one.first; }, result))
+    result["items"].push_back(row);
   co_return std::move(result);
 }
 
