@@ -38,6 +38,10 @@ void reportTieredTopics(const metadata::Image& image, ConditionReport& report) {
       report.add(ConditionId::tierFailing,
                  ConditionItem{"it is tiered, but remote.log.storage.url is not set", resource.name});
   }
+  for (const auto& [id, kept] : image.keptTopics())
+    if (!kept->tierHeads.empty())
+      report.add(ConditionId::tierFailing, "the deleted topic {} is tiered, but remote.log.storage.url is not set",
+                 kept->topic->name);
   for (const auto& [id, purge] : image.tierPurges())
     report.add(ConditionId::tierFailing,
                "the deleted topic {} has objects to remove, but remote.log.storage.url is not set", purge.name);

@@ -166,6 +166,17 @@ def test_settings_that_would_lose_records_are_refused():
         assert_has(node, local_base(node), 200)
 
 
+def test_a_broker_without_a_store_reports_a_deleted_topic_that_is_kept_in_one():
+    with Store() as store, Node(*store.arguments) as node:
+        create(node)
+        fill(node, 0, 200)
+        wait_tiered(node, "t")
+        node.mq("topic", "delete", "t", "--yes")
+        node.stop()
+        node.arguments = []
+        assert "the deleted topic t is tiered" in json.dumps(conditions(node.start()))
+
+
 def test_a_wiped_replica_copies_only_the_tail_and_knows_the_producers():
     with Store() as store, Quorum(1, *store.arguments, brokers=2) as cluster:
         cluster.create("t", replicas=2, **{**TIERED, "local_retention_bytes": -1})
