@@ -172,7 +172,7 @@ Reply showHeatMap(Call& call) {
   Json result = {{"step_ms", columns.stepMs}, {"items", Json::array()}, {"unavailable_brokers", nodeList(unavailable)}};
   int64_t completeSinceMs = 0;
   for (const BrokerReply& reply : replies)
-    if (reply.result) completeSinceMs = std::max(completeSinceMs, reply.result->value("started_ms", int64_t{0}));
+    if (reply.result) completeSinceMs = std::max(completeSinceMs, reply.result->at("started_ms").get<int64_t>());
   result["complete_since_ms"] = completeSinceMs;
   for (size_t column = 0; column < columns.count(); ++column) result["times_ms"].push_back(columns.startMs(column));
   for (const HeatRow* row : rows) result["items"].push_back(jsonOfHeatRow(*row, columns));

@@ -86,7 +86,7 @@ void addLastCompactions(const std::string& topic, const Retentions& partitions, 
   uint64_t read = 0, removed = 0;
   uint32_t fruitlessRuns = UINT32_MAX;
   for (const PartitionRetention& partition : partitions) {
-    const PartitionRuns runs = partition.lastRuns.value_or(PartitionRuns());
+    const PartitionRuns& runs = partition.lastRuns;
     if (!runs.compactionFailure.empty())
       failures.push_back(fmt::format("It does not run in {}:{}: {}.", topic, runs.partition, runs.compactionFailure));
     if (!runs.compaction) continue;
@@ -155,9 +155,9 @@ void addLastDeletion(const std::string& topic, const Retentions& partitions, con
   std::optional<LastDeletion> run;
   int32_t partition = 0;
   for (const PartitionRetention& one : partitions) {
-    if (!one.lastRuns || !one.lastRuns->deletion || (run && rankOf(*run) <= rankOf(*one.lastRuns->deletion))) continue;
-    run = one.lastRuns->deletion;
-    partition = one.lastRuns->partition;
+    if (!one.lastRuns.deletion || (run && rankOf(*run) <= rankOf(*one.lastRuns.deletion))) continue;
+    run = one.lastRuns.deletion;
+    partition = one.lastRuns.partition;
   }
   if (!run) return;
   const bool early = isEarly(*run, settings);

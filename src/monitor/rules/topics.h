@@ -90,7 +90,7 @@ struct PartitionRetention {
   std::optional<Deletion> total, local;
   int64_t compactedEnd = 0;
   std::string tierProblem;
-  std::optional<PartitionRuns> lastRuns = std::nullopt;
+  PartitionRuns lastRuns = {};
 };
 std::vector<Finding> judgeRetention(const std::string& topic, const std::vector<PartitionRetention>& partitions,
                                     const config::TopicSettings& settings);
