@@ -3,12 +3,23 @@
 #include <optional>
 
 #include "base/check.h"
+#include "metadata/image.h"
 #include "wire/codec.h"
 
 namespace mq::metadata {
 namespace {
 
 constexpr int8_t kLayout = 0;
+
+template <class Kind>
+int16_t versionOf(const Kind&) {
+  return Kind::kVersionMax;
+}
+
+// 0.9.0 does not compare the level with its own. It refuses version 1, so it cannot run in a cluster of a higher level.
+int16_t versionOf(const FeatureRecord& record) {
+  return record.name == kClusterVersion && record.level > kClusterVersionMin ? 1 : 0;
+}
 
 // Decodes into the alternative with that record type; nullopt: there is none.
 template <size_t At = 0>
@@ -38,10 +49,10 @@ Buffer encodeRecords(std::span<const Record> records) {
     fields.clear();
     std::visit(
         [&]<class Kind>(const Kind& kind) {
-          auto done = wire::encode(kind, Kind::kVersionMax, fields);
+          auto done = wire::encode(kind, versionOf(kind), fields);
           MQ_CHECK(done.has_value(), Kind::kDescriptor.name, done.failure().message);
           out.unsignedVarint(Kind::kRecordType);
-          out.unsignedVarint(Kind::kVersionMax);
+          out.unsignedVarint(static_cast<uint32_t>(versionOf(kind)));
         },
         static_cast<const AnyRecord&>(record));
     out.unsignedVarint(static_cast<uint32_t>(fields.size()));

@@ -112,6 +112,33 @@ def test_a_cluster_that_has_kept_deleted_records_goes_back():
         assert cluster.mq("consume", "stored", "-e", "-f", r"%o\n").stdout.split() == [str(offset) for offset in range(55, 300)]
 
 
+def test_the_last_release_runs_only_below_level_6():
+    old = str(built(LAST))
+    with Quorum(3) as cluster:
+        cluster.create("t", partitions=3)
+        node = cluster[3]
+        assert node.stop() == 0
+        node.binary = old
+        assert node.spawn().process.wait(60) != 0 and "start a newer mq" in node.log()
+        node.binary = MQ
+        cluster.start().wait_in_sync("t", 60)
+
+        cluster.mq("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")
+        assert node.stop() == 0
+        node.binary = old
+        cluster.start().wait_in_sync("t", 60)
+        newcomer = cluster.add(4, start=False)
+        newcomer.binary = old
+        assert len(rows(newcomer.start(), "disk", "list")) == 4
+
+
+def test_doctor_names_the_risk_of_a_level_that_an_old_controller_has_lowered():
+    with Quorum(1, prepare=lambda _, node: setattr(node, "binary", str(built(LAST)))) as cluster:
+        broker = cluster.add(2)
+        cluster[1].mq("cluster", "finalize", "cluster.version=4", "--downgrade", "--yes")
+        assert eventually(lambda: "an election can lose records" in broker.mq("doctor", check=False).stdout, 30)
+
+
 @pytest.mark.parametrize("level", [0, 4])
 def test_a_node_waits_for_finalize_and_changes_nothing(level):
     with cluster_of(LAST) as cluster:

@@ -78,11 +78,23 @@ TEST_CASE("What a newer build wrote is refused by name, tagged fields excepted")
   auto newer = decodeRecords(Buffer{0, 8, 3, 0});
   CHECK(newer.errorCode() == Error::unsupportedVersion);
   CHECK(newer.failure().message ==
-        "at byte 1: a FeatureRecord of version 3, and this mq knows up to 0: start a newer mq");
+        "at byte 1: a FeatureRecord of version 3, and this mq knows up to 1: start a newer mq");
   // name "f", level 1, one tagged field: number 5, two bytes.
   auto tagged = decodeRecords(Buffer{0, 8, 0, 9, 2, 'f', 0, 1, 1, 5, 2, 'x', 'y'});
   REQUIRE(tagged);
   CHECK(std::get<FeatureRecord>((*tagged)[0]).level == 1);
+}
+
+TEST_CASE("Only a cluster.version that the previous release lacks has a record version that it refuses") {
+  const auto versionOf = [](const std::string& name, int16_t level) {
+    const std::vector<Record> records{FeatureRecord{name, level, {}}};
+    const Buffer data = encodeRecords(records);
+    CHECK(decodeRecords(data).value() == records);
+    return data.at(2);
+  };
+  CHECK(versionOf("cluster.version", 5) == 0);
+  CHECK(versionOf("cluster.version", 6) == 1);
+  CHECK(versionOf("other.version", 6) == 0);
 }
 
 TEST_CASE("Cut or changed bytes are refused or are other records, never more") {
