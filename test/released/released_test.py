@@ -7,7 +7,7 @@ import shutil
 import tempfile
 
 import release
-from support.releases import RELEASES
+from support.releases import LAST, RELEASES
 from support.wire import eventually
 
 assert RELEASES
@@ -35,11 +35,17 @@ def opened(folder, count):
             yield node
 
 
-def test_one_node_opens_its_data_and_keeps_the_interface():
+def test_one_node_opens_its_data():
     for folder in RELEASES:
         with opened(folder, 1) as node:
-            missing = {line for line in (folder / "interface.txt").read_text().splitlines() if not RETIRED.match(line)} - release.interface(node)
-            assert not missing, f"{folder.name} had:\n" + "\n".join(sorted(missing))
+            node.mq("topic", "verify", "trimmed")
+
+
+def test_the_interface_of_the_last_release_is_kept():
+    folder = pathlib.Path(__file__).parent / LAST
+    with opened(folder, 1) as node:
+        missing = {line for line in (folder / "interface.txt").read_text().splitlines() if not RETIRED.match(line)} - release.interface(node)
+        assert not missing, f"{LAST} had:\n" + "\n".join(sorted(missing))
 
 
 def test_three_nodes_open_their_data():

@@ -4,7 +4,7 @@ import unittest
 
 from support.node import ROOT
 
-RELEASES = sorted(path.parent for path in ROOT.glob("test/released/*/interface.txt"))
+RELEASES = sorted(path.parent for path in ROOT.glob("test/released/*/nodes-1.tar.xz"))
 LAST = "7a39b7be"  # 0.9.0
 PEERS = ["5c3e25e5", LAST]  # they work in one cluster with this build
 TOO_OLD = "d0acfa5f"  # 0.7.0
