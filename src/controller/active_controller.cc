@@ -382,7 +382,7 @@ Co<void> ActiveController::fenceGone() {
     if (decided_->broker(id)->stopping)
       shard_.log().info("broker-fenced", "broker {}: it has shut down", id);
     else
-      shard_.log().warning("broker-fenced", "broker {}: {}", id, why);
+      shard_.log().warning("broker-fenced", "broker {}: {}", id, why.text);
   }
   if (!gone.empty()) std::ignore = co_await decide([&](Now now) { return planner_.fence(now, gone); });
 }

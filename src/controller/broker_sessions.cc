@@ -57,8 +57,8 @@ void BrokerSessions::excuse(Duration stall, Instant now) {
   for (auto& [id, heard] : heard_) heard = std::min(heard + stall, now);
 }
 
-std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image, Instant now, int timeoutFactor) {
-  std::map<NodeId, std::string> gone;
+FenceReasons BrokerSessions::gone(const metadata::Image& image, Instant now, int timeoutFactor) {
+  FenceReasons gone;
   if (!peers_) return gone;
   for (const auto& [id, broker] : image.brokers()) {
     if (!hasSession(*broker)) continue;
@@ -66,9 +66,9 @@ std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image,
     if (broker->fenced && (id == self_ || peers_->directoryOf(id))) heard_[id] = now;
     const Instant heard = heard_.try_emplace(id, now).first->second;
     if (refusedAt(id) > heard) {
-      gone[id] = broker->stopping ? "it was shut down" : kProcessEnded;
+      gone[id] = {metadata::Fencing::processEnded, broker->stopping ? "it was shut down" : "its process has ended"};
     } else if (now - heard > timeout_ * timeoutFactor) {
-      gone[id] = fmt::format("{} for {} ms", kNoHeartbeat, (now - heard) / 1ms);
+      gone[id] = {metadata::Fencing::noHeartbeat, fmt::format("no heartbeat for {} ms", (now - heard) / 1ms)};
     }
   }
   return gone;

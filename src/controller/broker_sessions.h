@@ -25,7 +25,7 @@ class BrokerSessions {
   // This process stood still for so long, and could not hear anybody.
   void excuse(Duration stall, Instant now);
   // Who is to be fenced, and why: its session is over, or its process is known to have ended.
-  std::map<NodeId, std::string> gone(const metadata::Image& image, Instant now, int timeoutFactor);
+  FenceReasons gone(const metadata::Image& image, Instant now, int timeoutFactor);
   const BrokerVitals& vitals() const { return vitals_; }
   const Loads& loads() const { return loads_; }
   const ReplicaLogs& logs() const { return logs_.all(); }

@@ -54,6 +54,12 @@ struct Now {
 
 using Loads = std::map<NodeId, BrokerLoad>;
 
+struct FenceReason {
+  metadata::Fencing kind;
+  std::string text;  // for people; brokers of 0.9.0 derive the kind from it
+};
+using FenceReasons = std::map<NodeId, FenceReason>;
+
 class Planner {
  public:
   explicit Planner(PlannerOptions options) : options_(std::move(options)) {}
@@ -69,7 +75,7 @@ class Planner {
   // planner_brokers.cc: brokers come, stay, stop and go, and with them the leaders of partitions.
   Plan<Result<RegisteredBroker>> registerBroker(Now now, const BrokerRegistration& registration) const;
   Plan<Result<BrokerState>> heartbeat(Now now, const BrokerHeartbeat& beat) const;
-  Plan<std::monostate> fence(Now now, const std::map<NodeId, std::string>& reasons) const;
+  Plan<std::monostate> fence(Now now, const FenceReasons& reasons) const;
   Plan<Result<void>> unregisterBroker(Now now, const UnregisterBrokerRequest& request) const;
   // Partitions without a leader whose topics have come to allow an unclean one.
   Plan<std::monostate> electUnclean(Now now) const;

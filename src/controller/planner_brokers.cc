@@ -114,6 +114,7 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
     next.epoch = present->epoch;
     next.fenced = present->fenced;
     next.stopping = present->stopping;
+    next.fencing = present->fencing;
     next.whyFenced = present->whyFenced;
     next.whyStalled = present->whyStalled;
     if (*present == next) return {RegisteredBroker{next.epoch}, {}};
@@ -130,7 +131,7 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
   return plan;
 }
 
-Plan<std::monostate> Planner::fence(Now now, const std::map<NodeId, std::string>& reasons) const {
+Plan<std::monostate> Planner::fence(Now now, const FenceReasons& reasons) const {
   Plan<std::monostate> plan;
   std::set<NodeId> gone;
   for (const auto& [id, why] : reasons) {
@@ -139,7 +140,8 @@ Plan<std::monostate> Planner::fence(Now now, const std::map<NodeId, std::string>
     gone.insert(id);
     Broker next = *broker;
     next.fenced = true;
-    next.whyFenced = why;
+    next.fencing = why.kind;
+    next.whyFenced = why.text;
     next.whyStalled.clear();
     plan.records.push_back(metadata::recordOf(next));
   }
@@ -211,7 +213,10 @@ Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& bea
     Broker next = *broker;
     next.fenced = !comesBack && broker->fenced;
     next.stopping = beat.wantsStop;
-    if (comesBack) next.whyFenced = next.whyStalled = "";
+    if (comesBack) {
+      next.fencing = metadata::Fencing::other;
+      next.whyFenced = next.whyStalled = "";
+    }
     plan.records.push_back(metadata::recordOf(next));
     auto alive = [&](NodeId node) { return node == beat.id ? mayLead(now.image, next) : mayLead(now.image, node); };
     append(plan.records,

@@ -72,6 +72,7 @@ std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, int32
   for (const auto& [id, broker] : image.brokers()) {
     metadata::Broker fenced = *broker;
     fenced.fenced = true;
+    fenced.fencing = metadata::Fencing::other;
     fenced.whyFenced = "the quorum was rebuilt";
     records.push_back(metadata::recordOf(fenced));
   }

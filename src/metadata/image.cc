@@ -59,6 +59,7 @@ BrokerRef toBroker(const BrokerRecord& from) {
   broker->peer = {from.peerHost, from.peerPort};
   broker->stopping = from.stopping;
   broker->whyFenced = from.whyFenced;
+  broker->fencing = static_cast<Fencing>(from.fencing);
   broker->whyStalled = from.whyStalled;
   broker->hasSeveralDisks = from.hasSeveralDisks;
   broker->isCordoned = from.isCordoned;
@@ -578,6 +579,7 @@ Record recordOf(const Broker& broker) {
   record.peerPort = broker.peer.port;
   record.stopping = broker.stopping;
   record.whyFenced = broker.whyFenced;
+  record.fencing = static_cast<int8_t>(broker.fencing);
   record.whyStalled = broker.whyStalled;
   record.hasSeveralDisks = broker.hasSeveralDisks;
   record.isCordoned = broker.isCordoned;

@@ -110,6 +110,9 @@ inline constexpr Feature kFeatures[] = {
     {"transaction.version", 2},  // 2: an epoch for each transaction (KIP-890)
 };
 
+// Why a broker was fenced. The values are stored; a controller of 0.9.0 always leaves `other`.
+enum class Fencing : int8_t { other = 0, processEnded = 1, noHeartbeat = 2 };
+
 struct Broker {
   NodeId id = kNoNode;
   Uuid incarnation;    // another one with each start of the process
@@ -125,6 +128,7 @@ struct Broker {
   bool hasSeveralDisks = false;
   bool isCordoned = false;  // it was started with cordoned.log.dirs=*; a dynamic value overrides that
   std::optional<FileRetention> retention = {};  // unset: it has registered with an older release
+  Fencing fencing = Fencing::other;
 
   bool mayHold() const { return !fenced && !stopping && whyStalled.empty(); }  // new replicas, and be in sync
 

@@ -173,8 +173,9 @@ class Planning {
   }
 
   void fenceAll(Set brokers) {
-    std::map<NodeId, std::string> reasons;
-    for (const NodeId node : brokers.nodes()) reasons[node] = controller::kProcessEnded;
+    controller::FenceReasons reasons;
+    for (const NodeId node : brokers.nodes())
+      reasons[node] = {metadata::Fencing::processEnded, "its process has ended"};
     commit(planner().fence(now(), reasons));
   }
 

@@ -357,8 +357,8 @@ class ControllerWorld {
   }
 
   std::string fence(const Words& words) {
-    std::map<NodeId, std::string> gone;
-    for (auto& word : words) gone[NodeId(numberOf(word))] = "it is dead";
+    FenceReasons gone;
+    for (auto& word : words) gone[NodeId(numberOf(word))] = {metadata::Fencing::processEnded, "it is dead"};
     return quietly(planner_.fence(now(), gone).records);
   }
 
