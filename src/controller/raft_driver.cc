@@ -321,7 +321,7 @@ class RaftDriver::Impl {
 
   void install(const raft::Install& install) {
     machine_.install(install.snapshot.id, install.data);
-    applied_ = snapshotIndex_ = install.snapshot.id.index;
+    applied_ = snapshotIndex_ = droppedThrough_ = install.snapshot.id.index;
     appliedTerm_ = install.snapshot.id.term;
     served_.reset();
     shard_.log().info("raft-snapshot", "node {} installed a metadata snapshot at entry {} ({} bytes)", self(),
@@ -382,16 +382,16 @@ class RaftDriver::Impl {
   }
 
   void snapshotIfDue() {
-    const bool isWanted = machine_.snapshotWantedAt() > std::max(snapshotIndex_, snapshotTriedAt_);
+    const bool isWanted = machine_.snapshotWantedAt() > droppedThrough_ && applied_ > snapshotTriedAt_;
     if (isWriting_ || isSaving_ || (bytesSinceSnapshot_ < snapshotDueAt_ && !isWanted) || applied_ <= snapshotIndex_)
       return;
     if (applied_ != core_.appliedIndex()) return;  // a snapshot that came in is ahead until it is written
     isSaving_ = true;
     snapshotTriedAt_ = applied_;
-    tasks_.add(saveSnapshot({applied_, appliedTerm_}));
+    tasks_.add(saveSnapshot({applied_, appliedTerm_}, isWanted));
   }
 
-  Co<void> saveSnapshot(raft::SnapshotId id) {
+  Co<void> saveSnapshot(raft::SnapshotId id, bool dropsCovered) {
     raft::SnapshotInfo info{.id = id, .bytes = 0, .members = core_.membershipAt(id.index)};
     auto encode = std::make_shared<StateMachine::Encode>(machine_.snapshot(info.members));
     try {
@@ -400,9 +400,10 @@ class RaftDriver::Impl {
         uint64_t bytes;
         LogFacts facts;
       };
-      auto [isSaved, bytes, facts] = co_await onLog([id, encode](RaftLog& log) -> Saved {
+      auto [isSaved, bytes, facts] = co_await onLog([id, encode, dropsCovered](RaftLog& log) -> Saved {
         Buffer data = (*encode)();
         bool saved = log.saveSnapshot(id, data);
+        if (saved && dropsCovered) log.dropCovered();
         return {saved, data.size(), factsOf(log, Space::plenty)};
       });
       info.bytes = bytes;
@@ -410,6 +411,7 @@ class RaftDriver::Impl {
       snapshotDueAt_ = isSaved ? options_.snapshotBytes : bytesSinceSnapshot_ + options_.snapshotBytes;
       if (isSaved) {
         snapshotIndex_ = id.index;
+        droppedThrough_ = facts.start.index;
         served_.reset();  // whoever was taking the one before begins anew
         core_.compacted(std::move(info), facts.start);
       } else {
@@ -482,6 +484,7 @@ class RaftDriver::Impl {
   uint64_t bytesSinceSnapshot_ = 0;
   uint64_t snapshotDueAt_;
   int64_t snapshotTriedAt_ = 0;
+  int64_t droppedThrough_ = 0;      // the log has no entries up to this one
   std::optional<Snapshot> served_;  // to a follower
   std::optional<Instant> timerAt_;
   kj::Promise<void> timer_ = nullptr;

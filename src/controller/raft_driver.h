@@ -36,7 +36,8 @@ class StateMachine {
   virtual Encode snapshot(const raft::Membership& members) = 0;
   virtual raft::Membership membersIn(Bytes snapshot) = 0;         // throws kj::Exception: cannot be read
   virtual void install(raft::SnapshotId id, Bytes snapshot) = 0;  // instead of everything so far
-  virtual int64_t snapshotWantedAt() const { return 0; }  // a snapshot is to replace the entries up to this one soon
+  // A snapshot is to replace the entries up to this one soon, also for the nodes that catch up from this log.
+  virtual int64_t snapshotWantedAt() const { return 0; }
   // This node leads, and everything that was committed before is applied.
   virtual void leads(int64_t /*term*/) {}
   virtual void follows() {}  // not any more

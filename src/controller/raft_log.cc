@@ -534,18 +534,25 @@ bool RaftLog::saveSnapshot(SnapshotId id, Bytes data) {
     bytesSinceSnapshot_ = 0;
     for (auto frame = frames_.rbegin(); frame != frames_.rend() && frame->end > id.index + 1; ++frame)
       bytesSinceSnapshot_ += frame->bytes;
-    dropOld();
+    dropOld(kSnapshotsKept);
     return true;
   });
 }
 
-// What the older of the two newest snapshots covers.
-void RaftLog::dropOld() {
-  while (snapshots_.size() > kSnapshotsKept) {
+void RaftLog::dropCovered() {
+  guarded([&] {
+    roll();
+    dropOld(1);
+  });
+}
+
+// What the oldest of the snapshots that stay covers.
+void RaftLog::dropOld(size_t snapshotsKept) {
+  while (snapshots_.size() > snapshotsKept) {
     files_.remove(pathOf(snapshotName(snapshots_.front())));
     snapshots_.erase(snapshots_.begin());
   }
-  if (snapshots_.size() < kSnapshotsKept) return;
+  if (snapshots_.size() < snapshotsKept) return;
   int64_t covered = snapshots_.front().index;
   while (segments_.size() > 1) {
     int64_t number = segments_.front().number, lastIndex = 0;

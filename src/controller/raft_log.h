@@ -84,6 +84,9 @@ class RaftLog {
   // The state after entry `id.index`, which is in the log. Drops what is no longer needed. False: no space, nothing
   // done.
   bool saveSnapshot(SnapshotId id, Bytes data);
+  // Drops the older snapshot, and the segments that the newest one covers. It first seals the active segment, so the
+  // entries of this moment go by the next call at which a snapshot covers them.
+  void dropCovered();
   // A snapshot from the leader, past our end or in conflict with it: replaces the whole log. False as above.
   bool install(SnapshotId id, Bytes data);
   // Marks the log as cleanly closed; nothing may be called afterwards.
@@ -122,7 +125,7 @@ class RaftLog {
   void writeState();
   bool writeSnapshotFile(SnapshotId id, Bytes data);
   Snapshot loadSnapshot(SnapshotId id) const;
-  void dropOld();
+  void dropOld(size_t snapshotsKept);
   const Segment& segmentOf(int64_t number) const;
   std::string pathOf(const std::string& name) const { return options_.directory + "/" + name; }
 

@@ -130,6 +130,10 @@ def test_the_last_release_runs_only_below_level_6():
         newcomer = cluster.add(4, start=False)
         newcomer.binary = old
         assert len(rows(newcomer.start(), "disk", "list")) == 4
+        roll(cluster, old)
+        newcomer = cluster.add(5, start=False)
+        newcomer.binary = old
+        assert len(rows(newcomer.start(), "disk", "list")) == 5
 
 
 def test_doctor_names_the_risk_of_a_level_that_an_old_controller_has_lowered():

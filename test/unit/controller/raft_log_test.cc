@@ -378,6 +378,24 @@ TEST_CASE("A format of a newer mq is refused and left alone") {
   CHECK(rig.content("0000000001.log") == segment);
 }
 
+TEST_CASE("Two snapshots that drop what they cover leave no entry from before the first") {
+  Rig rig;
+  rig.open();
+  for (int64_t i = 1; i <= 3; ++i) rig.append({entry(i, 1, "old")});
+  REQUIRE(rig.log->saveSnapshot({2, 1}, asBytes("first")));
+  rig.log->dropCovered();
+  CHECK(rig.log->firstIndex() == 1);
+  rig.append({entry(4, 1, "new")});
+  REQUIRE(rig.log->saveSnapshot({3, 1}, asBytes("second")));
+  rig.log->dropCovered();
+  CHECK(rig.log->firstIndex() == 4);
+  rig.powerCut();
+  rig.open();
+  CHECK(rig.log->firstIndex() == 4);
+  CHECK(rig.log->lastIndex() == 4);
+  CHECK(asText(rig.log->readSnapshot()->data) == "second");
+}
+
 TEST_CASE("Snapshots drop the log behind the older of the last two, and a damaged newest one does not matter") {
   Rig rig;
   rig.open();
@@ -589,7 +607,10 @@ class Model {
         Buffer data = bytes(3000);
         after.snapshot = {index, before.termOf(index)};
         after.snapshotCrc = crc32c(data);
-        if (!log.saveSnapshot(after.snapshot, data)) after = before;
+        if (!log.saveSnapshot(after.snapshot, data))
+          after = before;
+        else if (random_.chance(1, 3))
+          log.dropCovered();
         break;
       }
       case 2: {
