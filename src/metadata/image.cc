@@ -47,6 +47,13 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   return partition;
 }
 
+// Releases up to 0.9.0 have stored only the sentence.
+Fencing fencingOf(const BrokerRecord& record) {
+  if (record.fencing != 0) return static_cast<Fencing>(record.fencing);
+  if (record.whyFenced == "its process has ended") return Fencing::processEnded;
+  return record.whyFenced.starts_with("no heartbeat") ? Fencing::noHeartbeat : Fencing::other;
+}
+
 BrokerRef toBroker(const BrokerRecord& from) {
   auto broker = std::make_shared<Broker>();
   broker->id = NodeId(from.nodeId);
@@ -59,7 +66,7 @@ BrokerRef toBroker(const BrokerRecord& from) {
   broker->peer = {from.peerHost, from.peerPort};
   broker->stopping = from.stopping;
   broker->whyFenced = from.whyFenced;
-  broker->fencing = static_cast<Fencing>(from.fencing);
+  broker->fencing = fencingOf(from);
   broker->whyStalled = from.whyStalled;
   broker->hasSeveralDisks = from.hasSeveralDisks;
   broker->isCordoned = from.isCordoned;
