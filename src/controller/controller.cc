@@ -304,6 +304,7 @@ class Controller::Impl final : public StateMachine {
       };
     }
     log_ = RaftLog::load(shard_.files(), shard_.log(), options);
+    loweredAt_ = coveredLowering(*log_);  // a crash or a full disk may have kept the driver from dropping it
   }
 
   // With the log out of the way, this node can never again form a quorum with the other former voters.

@@ -1,6 +1,7 @@
 #include "controller/minimum_level.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "controller/discovery.h"
 #include "controller/quorum.h"
@@ -12,17 +13,22 @@ namespace {
 constexpr Duration kLookAgainAfter = 500ms;
 constexpr Duration kRemindEvery = 5s;
 constexpr Duration kOthersElectWithin = 3s;
+constexpr size_t kReadBytes = 4_MiB;
 
-// Every start of a cluster's node calls this, so it decodes only what names the feature, and applies nothing.
+// Every start calls this, so it decodes only what names the feature, and applies nothing.
+std::optional<int16_t> levelSetBy(const LogEntry& entry) {
+  std::optional<int16_t> level;
+  if (entry.type != raft::EntryType::records || !asText(entry.data).contains(metadata::kClusterVersion)) return level;
+  for (const metadata::Record& record : storedRecordsOf(entry)) {
+    const auto* feature = std::get_if<metadata::FeatureRecord>(&record);
+    if (feature != nullptr && feature->name == metadata::kClusterVersion) level = feature->level;
+  }
+  return level;
+}
+
 int16_t storedLevel(const RaftLog& log) {
   int16_t level = 0;
-  forEachStoredEntry(log, [&](const LogEntry& entry) {
-    if (entry.type != raft::EntryType::records || !asText(entry.data).contains(metadata::kClusterVersion)) return;
-    for (const metadata::Record& record : storedRecordsOf(entry)) {
-      const auto* feature = std::get_if<metadata::FeatureRecord>(&record);
-      if (feature != nullptr && feature->name == metadata::kClusterVersion) level = feature->level;
-    }
-  });
+  forEachStoredEntry(log, [&](const LogEntry& entry) { level = levelSetBy(entry).value_or(level); });
   return level;
 }
 
@@ -66,6 +72,19 @@ void warnOfLowLevel(Logger& log, NodeId self) {
               "node {0} needs {1} {2}, and the active controller runs below it. Upgrade the controllers, or run: mq "
               "cluster finalize {1}={2}",
               self, metadata::kClusterVersion, metadata::kClusterVersionMin);
+}
+
+int64_t coveredLowering(const RaftLog& log) {
+  int64_t loweredAt = 0;
+  int16_t level = log.firstIndex() == 1 ? 0 : metadata::kClusterVersionMax;  // the dropped entries may have raised it
+  for (int64_t next = log.firstIndex(); next <= log.snapshot().index;) {
+    for (const LogEntry& entry : log.read(next, log.snapshot().index + 1, kReadBytes)) {
+      next = entry.index + 1;
+      const int16_t before = std::exchange(level, levelSetBy(entry).value_or(level));
+      if (level < before) loweredAt = entry.index;
+    }
+  }
+  return loweredAt;
 }
 
 std::optional<LowLevelNode> findLowLevel(Shard& shard, const ControllerOptions& options) try {

@@ -5,8 +5,13 @@
 
 namespace mq::controller {
 
+class RaftLog;
+
 bool isBelowMinimumLevel(const metadata::Image& image);
 void warnOfLowLevel(Logger& log, NodeId self);
+
+// The last entry that has lowered the level, of those that the log keeps although its snapshot covers them. 0: none.
+int64_t coveredLowering(const RaftLog& log);
 
 struct LowLevelNode {
   NodeStatus status;  // `mq cluster finalize` needs that of every node

@@ -543,6 +543,7 @@ void RaftLog::dropCovered() {
   guarded([&] {
     roll();
     dropOld(1);
+    trySyncDirectory(files_, options_.directory);
   });
 }
 

@@ -18,7 +18,7 @@ int16_t versionOf(const Kind&) {
 
 // 0.9.0 does not compare the level with its own. It refuses version 1, so it cannot run in a cluster of a higher level.
 int16_t versionOf(const FeatureRecord& record) {
-  return record.name == kClusterVersion && record.level > kClusterVersionMin ? 1 : 0;
+  return record.name == kClusterVersion && record.level >= kClusterVersionRestore ? 1 : 0;
 }
 
 // Decodes into the alternative with that record type; nullopt: there is none.

@@ -136,6 +136,28 @@ def test_the_last_release_runs_only_below_level_6():
         assert len(rows(newcomer.start(), "disk", "list")) == 5
 
 
+def test_a_restart_drops_the_entries_that_a_lowering_has_left():
+    with Quorum(1) as cluster:
+        node = cluster[1]
+        first = node.data / "metadata/0000000001.log"
+        (node.base / "first").hardlink_to(first)
+        node.mq("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")
+        assert eventually(lambda: not first.exists(), 30) and node.stop() == 0
+        first.hardlink_to(node.base / "first")  # as a crash after the snapshot leaves it
+        node.start()
+        assert eventually(lambda: not first.exists(), 30)
+        newcomer = cluster.add(2, start=False)
+        newcomer.binary = str(built(LAST))
+        assert len(rows(newcomer.start(), "broker", "list")) == 2
+
+
+def test_a_broker_that_the_last_release_has_fenced_is_explained():
+    with Quorum(1, prepare=lambda _, node: setattr(node, "binary", str(built(LAST)))) as cluster:
+        watcher = cluster.add(2)
+        cluster.add(3).kill()
+        assert eventually(lambda: "broker-dead" in watcher.mq("explain", "broker", "3", check=False).stdout, 30)
+
+
 def test_doctor_names_the_risk_of_a_level_that_an_old_controller_has_lowered():
     with Quorum(1, prepare=lambda _, node: setattr(node, "binary", str(built(LAST)))) as cluster:
         broker = cluster.add(2)
