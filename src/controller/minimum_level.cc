@@ -76,7 +76,7 @@ void warnOfLowLevel(Logger& log, NodeId self) {
 
 int64_t coveredLowering(const RaftLog& log) {
   int64_t loweredAt = 0;
-  int16_t level = log.firstIndex() == 1 ? 0 : metadata::kClusterVersionMax;  // the dropped entries may have raised it
+  int16_t level = 0;  // if the raise was dropped, a node that lacks it gets the snapshot anyway
   for (int64_t next = log.firstIndex(); next <= log.snapshot().index;) {
     for (const LogEntry& entry : log.read(next, log.snapshot().index + 1, kReadBytes)) {
       next = entry.index + 1;

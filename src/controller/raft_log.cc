@@ -182,6 +182,8 @@ void RaftLog::recover(const std::vector<DirectoryEntry>& entries) {
   SnapshotId newest = snapshot();
   int64_t base = firstIndex() - 1;
   if (base > newest.index) {
+    for (auto& entry : entries)  // throws if the snapshot for those entries is there, because then it is damaged
+      if (auto id = parseSnapshotName(entry.name); id && id->index >= base) loadSnapshot(*id);
     first = segments_.front().number;
     std::string missing = first > 1 ? pathOf(segmentName(first - 1)) + " and what is before it" : "the beginning";
     if (newest.index == 0)

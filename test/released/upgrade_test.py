@@ -7,7 +7,7 @@ import pytest
 
 from release import files_of
 from support.disks import Disks
-from support.journal import SEGMENT, defer_records, need_a_disk
+from support.journal import SEGMENT, defer_records
 from support.links import JAVA, kafka_jars
 from support.node import MQ, ROOT, Node, free_port
 from support.quorum import Quorum
@@ -149,6 +149,19 @@ def test_a_restart_drops_the_entries_that_a_lowering_has_left():
         newcomer = cluster.add(2, start=False)
         newcomer.binary = str(built(LAST))
         assert len(rows(newcomer.start(), "broker", "list")) == 2
+
+
+def test_a_restart_after_a_raise_keeps_both_snapshots():
+    with Node("--set=metadata.log.max.record.bytes.between.snapshots=1", start=False) as node:
+        node.binary = str(built(LAST))
+        node.start().mq("cluster", "finalize", "cluster.version=4", "--downgrade", "--yes")
+        for number in range(5):
+            node.mq("topic", "create", f"t{number}")
+        node.binary = MQ
+        assert node.stop() == 0 and level_of(node.start()) == 5 and node.stop() == 0
+        node.arguments = []
+        assert node.start().stop() == 0
+        assert len(list(node.data.glob("metadata/*.snapshot"))) == 2
 
 
 def test_a_broker_that_the_last_release_has_fenced_is_explained():
@@ -295,7 +308,6 @@ def test_a_node_of_this_build_goes_back():
 
 
 def test_kafka_and_the_last_release_read_deferred_records_after_a_clean_stop():
-    need_a_disk()
     port = free_port()
     with Node("--http-listen", f"127.0.0.1:{port}") as node:
         node.mq("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")

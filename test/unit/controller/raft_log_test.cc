@@ -446,6 +446,11 @@ TEST_CASE("Snapshots drop the log behind the older of the last two, and a damage
     rig.files->remove(rig.path(older));
     CHECK(rig.whyRefused().find("without a snapshot") != std::string::npos);
   }
+  SUBCASE("the only one damaged") {
+    rig.files->remove(rig.path(older));
+    rig.put(newest, rig.content(newest) + "x");
+    CHECK(rig.whyRefused().find(rig.path(newest) + " has ") != std::string::npos);
+  }
   SUBCASE("any byte of the newest changed") {
     std::string whole = rig.content(newest);
     for (size_t at = 0; at < whole.size(); at += at < kSnapshotHeaderBytes ? 1 : 4999) {
