@@ -11,6 +11,7 @@ import pytest
 pytest.register_assert_rewrite("support")
 
 from support.endings import LOGS_VARIABLE, endings_in_threads, judge
+from support.journal import is_in_memory
 from support.node import Node, close_all
 from support.sanitizers import reason_to_skip
 
@@ -21,6 +22,8 @@ def pytest_configure(config):
     for argument in config.args:
         if name := argument.partition("::")[2]:  # FILE::NAME also selects a long test, whose name does not begin with test_
             config.addinivalue_line("python_functions", name)
+    if is_in_memory(tempfile.gettempdir()):  # as in Debian 13; there mq has no journal, and no page can leave the cache
+        tempfile.tempdir = os.environ["TMPDIR"] = "/var/tmp"
     logs = os.environ[LOGS_VARIABLE] = tempfile.mkdtemp(prefix="mq-logs-")
     os.chmod(logs, 0o1733)  # some nodes run as another user
     config.add_cleanup(lambda: shutil.rmtree(logs))

@@ -1,12 +1,8 @@
 """Self-repair, kept deletions and checked reads meet in one cluster under load."""
 import os
-import tempfile
-
-import pytest
 
 from support.balancing import holders, notes, set_all, status
 from support.damage import BAD, GOOD, damage, fetched, holding
-from support.journal import is_in_memory
 from support.quorum import Quorum
 from support.replication import Load
 from support.retention import wait_for_starts
@@ -80,7 +76,6 @@ def wait_equal_on_disk(cluster, topic):
     assert eventually(lambda: all(is_equal_on_disk(cluster, topic, partition) for partition in range(len(LAYOUT))), WITHIN, 0.5), topic
 
 
-@pytest.mark.skipif(is_in_memory(tempfile.gettempdir()), reason="on a tmpfs, a flipped bit cannot leave the page cache")
 def test_a_repair_meets_a_trim_a_deletion_and_a_flipped_bit():
     with Quorum(1, *SETTINGS, brokers=4) as cluster:
         for topic in TOPICS:

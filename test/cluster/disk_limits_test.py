@@ -190,8 +190,6 @@ def test_a_cold_read_on_overlayfs_is_left_to_a_pool():
         mounted = node.disks.run("mount", "-t", "overlay", "-o", options, "none", node.disks[0].path, check=False)
         if mounted.returncode != 0:
             raise unittest.SkipTest(f"cannot mount overlayfs: {mounted.stderr.strip()}")
-        if node.disks.run("stat", "--file-system", "--format=%T", node.base).stdout.strip() == "tmpfs":
-            raise unittest.SkipTest("the temporary directory is in memory, so no read is cold")
 
         create(node.start(), "t", compression_type="producer")
         values = [os.urandom(200_000) for _ in range(40)]

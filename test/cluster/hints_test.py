@@ -10,7 +10,7 @@ import struct
 
 from support.disks import disk_node
 from support.hints import all_hints, hints, named_commands, sources, texts
-from support.journal import crash_with_records_only_in_the_journal, need_a_disk
+from support.journal import crash_with_records_only_in_the_journal
 from support.links import create_link, target_cluster, wait_topic
 from support.login_proxy import PASSWORD, PLAIN, guarded
 from support.manual import REFERENCE
@@ -425,7 +425,6 @@ def test_users_quotas_and_plugins():
 
 
 def test_a_journal_after_a_crash():
-    need_a_disk()
     with Node() as node, Reader() as sh:
         crash_with_records_only_in_the_journal(node)
         copy = shutil.copytree(node.data, node.base / "copy")

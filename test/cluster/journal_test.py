@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 import crash
-from support.journal import SEGMENT, crash_with_records_only_in_the_journal, defer_records, is_in_memory, metric, need_a_disk, send
+from support.journal import SEGMENT, crash_with_records_only_in_the_journal, defer_records, is_in_memory, metric, send
 from support.moved_clock import MovedClock
 from support.node import Node, free_port
 from support.quorum import Quorum
@@ -23,13 +23,11 @@ def format_of(node):
 
 
 def test_power_cuts_with_100_partitions_lose_nothing():
-    need_a_disk()
     counts = crash.run(rounds=4, power=os.environ["MQ_POWERLOSS"], width=100, settings=["log.journal.bytes=1048576"], seed=3)
     assert counts["acknowledged"] > 0 and counts["lost_bytes"] > 0, counts
 
 
 def test_power_cuts_lose_records_without_the_sync_of_the_journal():
-    need_a_disk()
     try:
         crash.run(rounds=10, power=os.environ["MQ_POWERLOSS"], mode="strict", width=100, environment={"POWERLOSS_SKIP_DIRECT_SYNCS": "1"})
     except crash.Loss as loss:
@@ -41,7 +39,6 @@ def test_power_cuts_lose_records_without_the_sync_of_the_journal():
 
 
 def test_acknowledgements_share_the_syncs_of_the_journal():
-    need_a_disk()
     http = free_port()
     with Node("--http-listen", f"127.0.0.1:{http}") as node:
         assert not (node.data / "journal").exists()
@@ -56,7 +53,6 @@ def test_acknowledgements_share_the_syncs_of_the_journal():
 
 
 def test_deleted_records_leave_the_journal_within_a_day():
-    need_a_disk()
     with Node("--set", "shards=1", start=False) as node:
         clock = MovedClock(node)
         node.start().mq("topic", "create", "t", "-p", "100", "-c", "compression.type=producer")
@@ -86,7 +82,6 @@ def test_there_is_no_journal_when_it_is_off_or_on_tmpfs():
 
 
 def test_the_tools_warn_until_the_journal_is_replayed():
-    need_a_disk()
     with Node() as node:
         crash_with_records_only_in_the_journal(node)
         for command in (["dump", "-r", node.data / "t-0"], ["verify", node.data]):
@@ -106,7 +101,6 @@ def test_the_tools_warn_until_the_journal_is_replayed():
 
 
 def test_what_the_journal_completes_is_not_called_damage():
-    need_a_disk()
     with Node() as node:
         segment, whole = node.data / "t-0" / SEGMENT, []
         crash_with_records_only_in_the_journal(node, before_the_kill=lambda: whole.append(segment.read_bytes()))
@@ -119,7 +113,6 @@ def test_what_the_journal_completes_is_not_called_damage():
 
 
 def test_the_journal_is_replayed_although_the_list_of_partitions_is_lost():
-    need_a_disk()
     with Node() as node:
         node.mq("produce", "t", "--create", input="synced\n")
         assert node.stop() == 0  # only the first entries of a new partition carry its name
@@ -145,7 +138,6 @@ def test_the_first_records_of_a_partition_are_visible_as_soon_as_the_node_is_rea
 
 
 def test_a_damaged_journal_stops_the_start_until_the_loss_is_accepted():
-    need_a_disk()
     with Node() as node:
         crash_with_records_only_in_the_journal(node)
         with (node.data / "journal" / "0").open("r+b") as journal:
@@ -161,7 +153,6 @@ def test_a_damaged_journal_stops_the_start_until_the_loss_is_accepted():
 
 
 def test_other_replicas_make_up_for_a_damaged_journal_and_a_last_one_waits_for_the_operator():
-    need_a_disk()
     with Quorum(3) as cluster:
         def crash_with_damage(*numbers):
             def have_journals():
@@ -201,7 +192,6 @@ def rings_of(node):
 
 
 def test_both_ways_of_writing_frames_keep_what_was_acknowledged():
-    need_a_disk()
     rings = []
     for uses_ring in False, True:
         with Node("--set", f"io.uring.enable={str(uses_ring).lower()}") as node:
@@ -227,7 +217,6 @@ os.execvp(sys.argv[1], sys.argv[1:])
 
 
 def test_checkpoints_work_where_a_sandbox_forbids_sync_file_range():
-    need_a_disk()
     sandbox = [sys.executable, "-c", WITHOUT_SYNC_FILE_RANGE]
     if subprocess.run([*sandbox, "true"], capture_output=True, check=False).returncode != 0:
         raise unittest.SkipTest("this system has no seccomp filters")
@@ -244,7 +233,6 @@ def test_checkpoints_work_where_a_sandbox_forbids_sync_file_range():
 
 
 def test_records_in_the_tail_of_a_segment_are_served_and_survive_a_kill():
-    need_a_disk()
     port = free_port()
     with Node("--http-listen", f"127.0.0.1:{port}") as node:
         values = defer_records(node, port)

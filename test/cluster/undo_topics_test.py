@@ -6,7 +6,6 @@ import time
 from support.api_users import cluster_with_users, connect
 from support.disk_clusters import SMALL
 from support.disks import Disks, disk_node
-from support.journal import need_a_disk
 from support.moved_clock import MovedClock
 from support.node import Node
 from support.quorum import Quorum
@@ -186,7 +185,6 @@ def test_an_earlier_namesake_and_a_deleted_group_cost_no_offset():
 
 
 def test_a_copy_from_before_a_damaged_journal_does_not_pass_for_complete():
-    need_a_disk()
     with Quorum(1, *FAST, brokers=2) as cluster:
         holder, node = cluster[2], cluster[3]
         place(holder, "t", [2])

@@ -1,9 +1,7 @@
 """Leaves acknowledged records in the journal that are not yet in their segments."""
 import os
 import subprocess
-import tempfile
 import time
-import unittest
 import urllib.request
 
 from support import openmetrics
@@ -15,11 +13,6 @@ SEGMENT = "00000000000000000000.log"
 
 def is_in_memory(path):
     return subprocess.run(["stat", "-f", "-c", "%T", path], capture_output=True, text=True, check=False).stdout.strip() == "tmpfs"
-
-
-def need_a_disk():
-    if is_in_memory(tempfile.gettempdir()):
-        raise unittest.SkipTest("the temporary directory is a tmpfs, where mq uses no journal")
 
 
 def metric(port, name):
