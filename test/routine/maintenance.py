@@ -60,6 +60,26 @@ def restart(cluster, binary=MQ):
         yield
 
 
+def raised_level(cluster):
+    """It leaves a deleted topic, which the brokers keep."""
+    cluster.mq("cluster", "finalize", "cluster.version=6")
+    yield
+    cluster.mq("topic", "create", "deleted")
+    cluster.mq("produce", "deleted", input="a\n")
+    cluster.mq("topic", "delete", "deleted", "--yes")
+    assert eventually(lambda: rows(cluster, "topic", "list", "--deleted"), 60)
+    yield
+
+
+def lowered_level(cluster):
+    """The steps of mq-upgrading(7)."""
+    cluster.mq("config", "set", "--all-brokers", "balance.mode=off")
+    for row in rows(cluster, "topic", "list", "--deleted"):
+        cluster.mq("topic", "erase-deleted", row["topic"], "--yes")
+    cluster.mq("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")
+    yield
+
+
 def new_controller(cluster):
     former = str(active_controller(cluster))
     cluster.mq("cluster", "leave", former, "--yes")

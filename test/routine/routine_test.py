@@ -54,4 +54,5 @@ def upgrade_from_the_last_release():
         yield from m.restart(cluster, old)
 
     with Quorum(3, leaders_return=True, prepare=lambda _, node: setattr(node, "binary", old)) as cluster:
-        m.maintain(cluster, ALL, [m.restart, m.drain, way_back], tolerates=lambda step: m.tolerance(m.restart if step is way_back else step))
+        steps = [m.restart, m.raised_level, m.drain, m.lowered_level, way_back]
+        m.maintain(cluster, ALL, steps, tolerates=lambda step: m.tolerance(m.restart if step is way_back else step))
