@@ -155,7 +155,7 @@ TEST_CASE("balance round: each move lowers the disorder, keeps the room and the 
         const auto before = cluster.disorder();
         BalancedCluster::beginMove(partition, change.move.goal, from, to);
         REQUIRE(partition.replicas == change.replicas);
-        REQUIRE(cluster.disorder() < before);
+        REQUIRE((cluster.disorder() < before));  // doctest cannot take apart < of tuples with GCC 14's library
         if (change.move.goal != MoveGoal::repair) REQUIRE(std::get<2>(cluster.disorder()) <= std::get<2>(before));
         REQUIRE(cluster.bytesOn(to) <= cluster.capacities[to] / 100 * (change.move.goal == MoveGoal::repair ? 80 : 70));
         ++moves[change.move.goal];
