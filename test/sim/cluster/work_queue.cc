@@ -16,7 +16,9 @@ Co<void> WorkQueue::create() {
   if (w_.isTiered) addTierConfigs(jobs.topics[0], random_);
   co_await createTopics(w_, std::move(jobs));
   wire::CreateTopicsRequest letters{{{.name = kLetterTopic, .numPartitions = 1, .replicationFactor = w_.replicas}}};
-  letters.topics[0].configs = {{"errors.deadletterqueue.group.enable", "true"}};
+  // A letter has the time of its job's leader, and the clocks of two brokers may differ by 100 minutes here.
+  letters.topics[0].configs = {{"errors.deadletterqueue.group.enable", "true"},
+                               {"message.timestamp.after.max.ms", "7200000"}};
   co_await createTopics(w_, std::move(letters));
 
   ShareAdmin admin(w_.shard, w_.brokers);
