@@ -10,7 +10,7 @@ from support.share_groups import ACCEPT, GAP, REJECT, RELEASE, RENEW, Worker, co
 from support.transactional import Producer
 from support.wire import Raw, eventually, frame
 
-TOPIC_DENIED, GROUP_DENIED, STORAGE_ERROR = 29, 30, 56
+TOPIC_DENIED, GROUP_DENIED, STORAGE_ERROR, SESSION_LIMIT = 29, 30, 56, 133
 SMALL = ("--set", "offsets.topic.num.partitions=1", "--set", "transaction.state.log.num.partitions=1",
          "--set", "offsets.commit.timeout.ms=50000", "--set", "shards=1")
 
@@ -112,6 +112,17 @@ def test_ten_thousand_idle_share_partitions_take_little_memory():
         for worker in workers:
             worker.close()
         assert eventually(lambda: node.total("mq_share_partitions") == 0, within=60)
+
+
+def test_a_fetch_that_waits_at_the_limit_gets_a_session_that_has_become_free():
+    with Watched(*SMALL, "--set", "group.share.max.share.sessions=1") as node:
+        node.mq("topic", "create", "jobs")
+        with Worker(node) as first, Worker(node, member="second") as second:
+            assert first.fetch() == [] and second.fetch() == [SESSION_LIMIT]
+            second.send_request("ShareFetch", 2, groupId="workers", memberId="second", shareSessionEpoch=0, maxWaitMs=3000)
+            first.call("ApiVersions", 0)  # the one shard has now read that fetch
+            first.close()
+            assert second.receive_response("ShareFetch", 2).errorCode == 0
 
 
 def test_a_fetch_of_records_in_a_slow_store_waits_and_then_gets_an_error():

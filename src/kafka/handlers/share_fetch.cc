@@ -393,10 +393,14 @@ Co<Response> shareFetch(Request& request, wire::ShareFetchRequest asked) {
   request.session.activity.fetchingUntil = request.received + wait;
   Result<share::SessionRequest> session = checkShareFetch(request, asked);
   SharedPartitions partitions = session ? acknowledgementsOf(request, asked) : SharedPartitions();
-  const Result<share::SessionUse> use = co_await useAndAcknowledge(request, std::move(session), partitions);
-  // Clients would repeat the request at once.
-  if (use.errorCode() == Error::shareSessionLimitReached)
+  Result<share::SessionUse> use = co_await useAndAcknowledge(request, std::move(session), partitions);
+  if (use.errorCode() == Error::shareSessionLimitReached) {
+    // Clients would repeat the request at once.
     co_await server.shard().after(wait).exclusiveJoin(request.session.leaving.addBranch());
+    // Another session may have ended meanwhile. A client that has left may have opened its own on a new connection.
+    if (!request.session.isLeaving)
+      use = co_await useAndAcknowledge(request, checkShareFetch(request, asked), partitions);
+  }
   if (!use) co_return answerShareFetch(request, refusalOf<wire::ShareFetchResponse>(use.failure()), {});
 
   const auto suspects = static_cast<share::Suspects>(asked.suspects);
