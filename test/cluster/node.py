@@ -162,6 +162,16 @@ class Node:
             if line.startswith("VmHWM" if peak else "VmRSS"):
                 return int(line.split()[1])
 
+    def cpu_share(self, seconds):
+        """The share of a core that the node uses in the next `seconds`."""
+        def used():
+            fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
+            return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+        before, began = used(), time.monotonic()
+        time.sleep(seconds)
+        return (used() - before) / (time.monotonic() - began)
+
     def descriptors(self):
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
 

@@ -250,7 +250,7 @@ def test_a_second_sigterm_ends_it_at_once():
     with Node("--set", "shutdown.timeout.ms=60000") as node:
         node.mq("topic", "create", "t", "-p", "100")
         clients = [asks_and_does_not_read(node) for _ in range(20)]
-        time.sleep(1)  # until the node has nobody left who takes an answer
+        assert eventually(lambda: node.cpu_share(1) < 0.1, 120)  # the node has nobody left who takes an answer
         node.process.send_signal(signal.SIGTERM)
         assert eventually(lambda: '"event":"stopping"' in node.log(), 30, 0.01), node.log()
         time.sleep(1)  # an earlier one would count as the first signal again

@@ -5,8 +5,6 @@ documented effect is to refuse clients or to delete data needs an entry in LIMIT
 """
 import contextlib
 import functools
-import os
-import pathlib
 import re
 import resource
 import struct
@@ -97,15 +95,9 @@ def under_quota(node):
 
 def assert_idle(node):
     """A busy loop takes a whole CPU. A loaded machine can only lower the share, and one quiet interval is enough."""
-    def cpu_seconds():
-        fields = pathlib.Path(f"/proc/{node.process.pid}/stat").read_text().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
     def is_quiet():
         assert node.running(), f"the node exited with {node.process.returncode}"
-        before, began = cpu_seconds(), time.monotonic()
-        time.sleep(0.2)
-        return cpu_seconds() - before < (0.9 if is_sanitized() else 0.5) * (time.monotonic() - began)
+        return node.cpu_share(0.2) < (0.9 if is_sanitized() else 0.5)
 
     assert eventually(is_quiet, PATIENCE / 2), "the node spins while it is idle"
     assert node.running(), f"the node exited with {node.process.returncode}"

@@ -33,6 +33,7 @@ LEFT_OUT = {
     "preloads a library": [
         "api_costs:a_record_takes_few_*", "api_costs:*_of_a_long_list_*",
         "client_state:a_group_without_members_and_offsets_*", "client_state:silent_producers_make_room_*", "client_state:a_node_carries_*",
+        "journal:deleted_records_leave_*", "undo_topics:emptied_test_topics_*",
         "dropped_connections:produce_needs_no_tcp_info",
         "durability:power_cuts_*", "journal:power_cuts_*", "replicas:power_cuts_*",
         "explain_brokers:a_slow_and_a_stuck_disk", "explain_brokers:why_the_isr_shrank_*",
