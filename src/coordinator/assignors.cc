@@ -93,7 +93,7 @@ struct SharedTopic {
     using Ranked = std::pair<size_t, size_t>;  // load, member
     std::vector<Ranked> ranked;
     for (const size_t member : readers) ranked.emplace_back(loads[member], member);
-    std::priority_queue takers(std::greater(), std::move(ranked));
+    std::priority_queue takers(std::greater{}, std::move(ranked));
     const auto give = [&](int32_t partition) {
       const size_t member = takers.top().second;
       takers.pop();
@@ -152,7 +152,7 @@ bool balanceByMember(std::vector<SharedTopic>& topics, std::vector<size_t>& load
     return false;
   };
   for (bool hasMoved = true; std::exchange(hasMoved, false);) {
-    std::priority_queue takers(std::greater(), std::vector(ranked.begin(), ranked.end()));
+    std::priority_queue takers(std::greater{}, std::vector(ranked.begin(), ranked.end()));
     while (!takers.empty()) {
       if (++steps > kBalanceStepsMax) return false;
       const size_t taker = takers.top().second;
