@@ -19,6 +19,7 @@ struct SessionRequest {
   uint64_t connection = 0;  // unique in the node
   int32_t epoch = 0;
   bool isFetch = false;
+  bool hasWaited = false;  // at the limit; the member may have opened a session on another connection since
   std::vector<TopicIdPartition> added = {}, forgotten = {};
 };
 

@@ -31,7 +31,7 @@ Result<SessionUse> Sessions::use(const SessionRequest& request, const Limits& li
   const bool isNew = found == sessions_.end(), opens = request.epoch == kOpeningEpoch;
   if (opens && !request.isFetch) return Failure(Error::invalidShareSessionEpoch, "Only ShareFetch opens a session.");
   if (isNew && !opens) return Error::shareSessionNotFound;
-  if (isNew && !limits.mayCreate)
+  if (isNew ? !limits.mayCreate : request.hasWaited)
     return Failure(Error::shareSessionLimitReached, "The broker has reached group.share.max.share.sessions.");
   if (request.epoch == kClosingEpoch) {
     closing_[found->second.last.fetch.session] = request.connection;

@@ -1,4 +1,5 @@
 """Share sessions on a real node: metrics, ACLs, quotas, long scans and memory. `mq_sim --queues` has the faults."""
+import contextlib
 import os
 import struct
 
@@ -114,7 +115,9 @@ def test_ten_thousand_idle_share_partitions_take_little_memory():
         assert eventually(lambda: node.total("mq_share_partitions") == 0, within=60)
 
 
-def test_a_fetch_that_waits_at_the_limit_gets_a_session_that_has_become_free():
+@contextlib.contextmanager
+def waiting_at_the_limit():
+    """A node, and a worker whose fetch has waited for the only session. That session is now free."""
     with Watched(*SMALL, "--set", "group.share.max.share.sessions=1") as node:
         node.mq("topic", "create", "jobs")
         with Worker(node) as first, Worker(node, member="second") as second:
@@ -122,7 +125,19 @@ def test_a_fetch_that_waits_at_the_limit_gets_a_session_that_has_become_free():
             second.send_request("ShareFetch", 2, groupId="workers", memberId="second", shareSessionEpoch=0, maxWaitMs=3000)
             first.call("ApiVersions", 0)  # the one shard has now read that fetch
             first.close()
-            assert second.receive_response("ShareFetch", 2).errorCode == 0
+            yield node, second
+
+
+def test_a_fetch_that_waits_at_the_limit_gets_a_session_that_has_become_free():
+    with waiting_at_the_limit() as (_, waiting):
+        assert waiting.receive_response("ShareFetch", 2).errorCode == 0
+
+
+def test_a_fetch_that_waits_at_the_limit_leaves_a_newer_session_of_its_member_alone():
+    with waiting_at_the_limit() as (node, waiting), Worker(node, member=waiting.member) as again:
+        assert eventually(lambda: again.fetch() == [], 60) and again.fetch() == []
+        waiting.receive_response("ShareFetch", 2)
+        assert again.fetch() == []
 
 
 def test_a_fetch_of_records_in_a_slow_store_waits_and_then_gets_an_error():

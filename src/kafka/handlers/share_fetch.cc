@@ -397,9 +397,11 @@ Co<Response> shareFetch(Request& request, wire::ShareFetchRequest asked) {
   if (use.errorCode() == Error::shareSessionLimitReached) {
     // Clients would repeat the request at once.
     co_await server.shard().after(wait).exclusiveJoin(request.session.leaving.addBranch());
-    // Another session may have ended meanwhile. A client that has left may have opened its own on a new connection.
-    if (!request.session.isLeaving)
-      use = co_await useAndAcknowledge(request, checkShareFetch(request, asked), partitions);
+    if (asked.shareSessionEpoch == share::kOpeningEpoch && !request.session.isLeaving) {  // a session may have ended
+      session = checkShareFetch(request, asked);
+      if (session) session->hasWaited = true;
+      use = co_await useAndAcknowledge(request, std::move(session), partitions);
+    }
   }
   if (!use) co_return answerShareFetch(request, refusalOf<wire::ShareFetchResponse>(use.failure()), {});
 
