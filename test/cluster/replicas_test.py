@@ -166,7 +166,7 @@ def test_damage_is_found_and_healed():
         assert found.returncode == 10 and all(f"at offset {5 * n - 1}" in found.stdout for n in cluster.nodes), found
         for number, node in cluster.nodes.items():
             damage_on_disk(segment(node), places[number], bytes([good[places[number]] ^ 1]))
-        cluster.wait_equal("t")
+        cluster.wait_equal("t", 120)  # if Linux keeps the pages, the broker checks them again only after a minute
         for node in cluster.nodes.values():
             assert segment(node).read_bytes() == good
             assert eventually(lambda node=node: metric(node, "mq_replica_mended_batches") == 1, 30), node.log()  # counted after a sync
