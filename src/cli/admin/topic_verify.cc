@@ -205,8 +205,8 @@ Command verifyCommand() {
               "Reads the committed records of each replica from its broker and compares them byte by byte. Replicas of "
               "a compacted topic are compacted independently, so only their checksums and leader epochs are checked. "
               "Exits with 10 if a replica is corrupt, differs, lags or cannot be read.\n\nA broker repairs a corrupt "
-              "batch from another replica in about a minute at most, sometimes before the command sees it; run the "
-              "command again. "
+              "batch from another replica when it reads that batch, sometimes before the command sees it. It does not "
+              "check bytes that it has written or checked in the last minute, so run the command again after a minute. "
               "To rebuild a replica that differs, "
               "stop its broker, move the partition's directory out of the data directory and start the broker. Keep "
               "that copy until the replica is in sync.",
