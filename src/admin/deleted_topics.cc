@@ -1,5 +1,8 @@
 #include "admin/deleted_topics.h"
 
+#include <algorithm>
+
+#include "controller/elections.h"
 #include "tier/restore/partition.h"
 #include "tier/tiering.h"
 
@@ -35,6 +38,22 @@ Co<void> checkTieredRecords(Context& context, metadata::KeptTopicRef kept, contr
     plan.partitions[static_cast<size_t>(index)].addMissing("its tiered records could not be checked");
 }
 
+// Not even a partial restore gives up the records of a broker that is only slow.
+Result<void> checkReported(const metadata::Image& image, const controller::RestoreKeptTopicRequest& request,
+                           const controller::RestorePlan& plan) {
+  const metadata::Topic& deleted = *image.keptTopic(request.id)->topic;
+  for (size_t index = 0; index < plan.partitions.size(); ++index) {
+    if (plan.partitions[index].missing.empty()) continue;
+    for (const NodeId node : deleted.partitions[index]->replicas) {
+      if (controller::mayLead(image, node) != controller::MayLead::no &&
+          std::ranges::count(request.reports, node, &controller::KeptReport::broker) == 0)
+        return failure(Error::replicaNotAvailable, "Broker {} runs, and has yet to report its copies of {}.", node,
+                       deleted.name);
+    }
+  }
+  return {};
+}
+
 void auditKeptTopic(Context& context, const Principal& principal, std::string_view action, const std::string& name,
                     Error outcome) {
   context.audit().changed(principal, action, security::Resource::topic(name).toString(), outcome);
@@ -47,12 +66,18 @@ Co<Result<controller::RestorePlan>> restoreDeletedTopic(Context& context, const 
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed)
     co_return allowed.failure();
   controller::RestoreKeptTopicRequest request{restore.id, restore.name, restore.keepsAll, restore.acceptsLoss};
+  request.replaces = restore.replaces;
   // A name that is taken needs no look at the logs.
   Result<controller::RestorePlan> plan = controller::planTopicRestore(context.image(), context.config(), request);
   if (!plan) co_return plan;
+  if (restore.replaces) {
+    if (auto allowed = context.authorize(principal, security::onTopic(Operation::delete_, plan->name)); !allowed)
+      co_return allowed.failure();
+  }
   request.reports = co_await context.inspectKept(restore.id, !restore.isDryRun);
   plan = controller::planTopicRestore(context.image(), context.config(), request);
   if (!plan) co_return plan;
+  if (const Result<void> heard = checkReported(context.image(), request, *plan); !heard) co_return heard.failure();
   co_await checkTieredRecords(context, context.image().keptTopic(restore.id), *plan);
   if (const Result<void> approved = restore.approve ? restore.approve(*plan) : Result<void>(); !approved)
     co_return approved.failure();
@@ -60,6 +85,7 @@ Co<Result<controller::RestorePlan>> restoreDeletedTopic(Context& context, const 
   if (const Result<void> complete = controller::checkComplete(*plan); !complete && !restore.acceptsLoss)
     co_return complete.failure();
   const auto answer = co_await context.controllerFor(principal).ask(std::move(request));
+  if (plan->replaced) auditKeptTopic(context, principal, "DeleteTopics", plan->name, answer.errorCode());
   auditKeptTopic(context, principal, "RestoreTopic", plan->name, answer.errorCode());
   if (!answer) co_return answer.failure();
   co_await context.whenOpened();

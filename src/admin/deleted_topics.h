@@ -14,13 +14,15 @@ struct TopicRestore {
   std::string name = {};  // empty: the one that it had
   bool keepsAll = false;
   bool acceptsLoss = false;
+  bool replaces = false;  // the topic that has the name; that needs Delete on it too
   bool isDryRun = false;
   // Sees the plan that will be committed, and may refuse it. May be null.
   std::function<Result<void>(const controller::RestorePlan&)> approve = nullptr;
 };
 
 // Has the brokers inspect their logs, and resolves once the topic exists again. A dry run does not fail for missing
-// records; its plan names them. Errors are those of controller::planTopicRestore() and checkComplete().
+// records; its plan names them. Errors are those of controller::planTopicRestore() and checkComplete(), and
+// REPLICA_NOT_AVAILABLE while a running broker has yet to report a copy that is needed.
 Co<Result<controller::RestorePlan>> restoreDeletedTopic(Context& context, const Principal& principal,
                                                         TopicRestore restore);
 

@@ -74,7 +74,7 @@ std::string olderNamesakesText(const std::vector<Kept>& namesakes) {
                      namesakes.front().id);
 }
 
-admin::RestoreWindow restoreWindowOf(const admin::Context& context, const metadata::Topic* topic, bool isTrim) {
+admin::RestoreWindow restoreWindowOf(const admin::Context& context, const metadata::Topic* topic) {
   const metadata::Topic unnamed;
   const metadata::Topic& asked = topic != nullptr ? *topic : unnamed;
   switch (controller::whyNotKept(context.image(), context.settings(), asked)) {
@@ -85,9 +85,6 @@ admin::RestoreWindow restoreWindowOf(const admin::Context& context, const metada
     case controller::NotKept::excluded: return {.whyNone = "log.restore.exclude names " + asked.name};
     case controller::NotKept::copy: return {.whyNone = asked.name + " is the copy of a link"};
   }
-  for (int32_t index = 0; isTrim && index < asked.partitionCount(); ++index)
-    if (const metadata::HiddenRef hidden = context.image().hidden({asked.id, index}); hidden && hidden->isQueue)
-      return {.whyNone = asked.name + " is trimmed so often that it counts as a queue"};
   metadata::Retention retention = controller::retentionOf(
       config::resolveTopic(context.settings().topicDefaults, *context.image().topicConfigs(asked.name)));
   if (const metadata::FormerRetention* former = context.image().formerRetention(asked.id))

@@ -33,6 +33,6 @@ std::vector<Kept> keptTopicsNamed(const metadata::Image& image, std::string_view
 std::string olderNamesakesText(const std::vector<Kept>& namesakes);
 
 // For a deletion that is about to happen. `topic` is null for a change of the brokers' defaults.
-admin::RestoreWindow restoreWindowOf(const admin::Context& context, const metadata::Topic* topic, bool isTrim = false);
+admin::RestoreWindow restoreWindowOf(const admin::Context& context, const metadata::Topic* topic);
 
 }  // namespace mq::api

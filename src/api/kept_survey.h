@@ -27,13 +27,17 @@ Co<KeptSurvey> surveyKept(Call& call);
 // The bytes of deleted topics and hidden records on each disk of this broker.
 Co<std::map<DiskIndex, uint64_t>> keptBytesByDisk(admin::Context& context);
 
-// Waits until every broker has removed the deleted topics that are no longer kept, and the erased records of `live`.
-// The failure names the brokers and disks for which that is not known.
-Co<Result<void>> awaitErasure(Call& call, metadata::TopicRef live);
+// The groups that have offsets in a deleted topic, as far as their coordinators answer.
+Co<std::vector<std::string>> findGroupsWithKeptOffsets(Call& call, TopicId topic);
+
+// The internal routes get the offset of the asking broker's metadata, which may show a change that it has just made.
+Co<void> reachAskingBroker(Call& call);
+TopicId topicIdArgument(const Call& call);
 
 struct LeaderStarts {
   Offset stored, visible, retained;  // as in replica::HiddenStatus
   bool hasUnreported = false;
+  std::optional<bool> hasRetention = {}, isRetentionLowered = {};  // 0.10.0 does not tell them
 };
 // One result for each index, from leaders that have this broker's metadata.
 Co<std::vector<Result<LeaderStarts>>> askLeaderStarts(Call& call, metadata::TopicRef topic,

@@ -37,6 +37,8 @@ std::span<const Route* const> routes() {
         deletedRoutes(),
         restoreRoutes(),
         keptSurveyRoutes(),
+        keptCopyRoutes(),
+        erasureRoutes(),
 
         // Records.
         produceRoutes(),

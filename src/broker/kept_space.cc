@@ -12,8 +12,12 @@ namespace {
 constexpr Duration kKeptSpaceCheckedEvery = 1s;
 constexpr Duration kEvictionShowsWithin = 2s;  // in the free space
 
+constexpr Duration kRefusalCountsFor = 10s;
+constexpr uint64_t kFirstStepBytes = 4_MiB;  // of the evictions under a quota
+
 // A kept log of a deleted topic, or a hidden segment of a live one.
 struct KeptBytes {
+  int64_t importance = 0;  // see importanceOf(). The eviction of a hidden segment takes all its copies
   bool isLongLived = true;
   WallMs deleted;
   TopicIdPartition id;
@@ -23,16 +27,19 @@ struct KeptBytes {
   friend auto operator<=>(const KeptBytes&, const KeptBytes&) = default;  // the order of their eviction
 };
 
-// As df counts.
-uint64_t onePercentOf(const storage::DirectoryUsage& usage) {
-  return (usage.totalBytes - std::min(usage.totalBytes, usage.reservedBytes)) / 100;
+// 0 for the copy that is given up last, and one less for each further one. All brokers rank the copies alike without
+// asking each other, so they give up those of different partitions.
+int64_t importanceOf(const metadata::Partition& deleted, NodeId self) {
+  std::vector<NodeId> ranked = deleted.replicas;
+  const std::vector<NodeId> complete = metadata::candidatesOf(deleted);
+  std::erase_if(ranked, [&](NodeId node) { return std::ranges::count(complete, node) == 0; });
+  if (const auto leader = std::ranges::find(ranked, deleted.leader); leader != ranked.end())
+    std::rotate(ranked.begin(), leader, leader + 1);
+  const auto own = std::ranges::find(ranked, self);
+  return own != ranked.end() ? ranked.begin() - own : INT64_MIN;
 }
 
-// Also without a floor, kept bytes must go before a write fails.
-bool isNearlyFull(const storage::DiskStatus& disk) {
-  return disk.usage.availableBytes < (disk.floorBytes > 0 ? 2 * disk.floorBytes : onePercentOf(disk.usage)) ||
-         disk.shortage != storage::DiskShortage::none;
-}
+bool isNearlyFull(const storage::DiskStatus& disk) { return storage::isNearlyFull(disk.usage, disk.floorBytes); }
 
 bool shareSpace(const storage::DiskStatus& one, const storage::DiskStatus& other) {
   return one.index == other.index || (one.fileSystem != 0 && one.fileSystem == other.fileSystem);
@@ -53,11 +60,19 @@ class KeptSpace {
     const std::vector<storage::DiskStatus> disks = node_.disks->status();
     const auto disk = std::ranges::find(disks, asked.disk, &storage::DiskStatus::index);
     if (disk == disks.end() || !isAnythingKept()) co_return isEvicting();
+    if (asked.bytes == storage::kUnknownShortfall) {
+      if (isEvicting()) co_return true;
+      evictionShowsAt_ = node_.first.now() + kEvictionShowsWithin;
+      const bool isRepeated = hasRefused(asked.disk);
+      Refusal& refusal = refusals_[asked.disk];
+      refusal = {node_.first.now(), isRepeated ? std::min(2 * refusal.step, disk->usage.totalBytes) : kFirstStepBytes};
+      asked.bytes = refusal.step;
+    }
     tellNearlyFull(disks);
     const std::vector<KeptBytes> candidates = co_await gather(*disk, asked.moved);
     // A move that fails anyway costs nothing that is kept.
     if (!asked.moved || totalOf(candidates) >= asked.bytes)
-      co_await evictOldest(candidates, isNearlyFull(*disk) ? UINT64_MAX : asked.bytes, 0);
+      co_await evictFirst(candidates, isNearlyFull(*disk) ? UINT64_MAX : asked.bytes, 0);
     co_return isEvicting();
   }
 
@@ -66,7 +81,7 @@ class KeptSpace {
     tellNearlyFull(disks);
     const std::vector<TopicIdPartition> copies = node_.disks->awaitingRoom();
     if (copies.empty() || !isAnythingKept()) percentForCopies_ = 1;
-    if (!isAnythingKept() || (nearlyFull_.empty() && isEvicting())) co_return;
+    if (!isAnythingKept() || (isEvicting() && std::ranges::none_of(disks, isNearlyFull))) co_return;
     const metadata::ImageRef image = node_.controller->image();
     const int32_t percent = controller::configOf(node_.id, node_.options.config, *image).settings().restoreDiskPercent;
     for (auto disk = disks.begin(); disk != disks.end(); ++disk) {
@@ -78,14 +93,13 @@ class KeptSpace {
       if (wanted == 0 && std::cmp_greater(disk->usage.inodePercent, percent)) {
         std::vector<KeptBytes> oldest = co_await gather(*disk, std::nullopt);
         // Other programs may be using the inodes, so a real accident stays until they are nearly used up.
-        if (disk->usage.inodePercent < storage::kKeptInodePercentMax)
-          std::erase_if(oldest, [](const KeptBytes& kept) { return kept.isLongLived || kept.hiddenEnd; });
+        std::erase_if(oldest, [](const KeptBytes& kept) { return kept.isLongLived || kept.hiddenEnd; });
         oldest.resize((oldest.size() + 1) / 2);
-        co_await evictOldest(std::move(oldest), UINT64_MAX, 0);
+        co_await evictFirst(std::move(oldest), UINT64_MAX, 0);
       }
       if (wanted == 0) continue;
       const std::vector<KeptBytes> candidates = co_await gather(*disk, std::nullopt);
-      co_await evictOldest(candidates, wanted, isNearlyFull(*disk) || !copies.empty() ? 0 : onePercent);
+      co_await evictFirst(candidates, wanted, isNearlyFull(*disk) || !copies.empty() ? 0 : onePercent);
     }
     if (copies.empty()) co_return;
     percentForCopies_ = std::min<uint64_t>(2 * percentForCopies_, 100);
@@ -103,10 +117,14 @@ class KeptSpace {
   }
   bool isEvicting() const { return node_.first.now() < evictionShowsAt_; }
 
+  bool hasRefused(DiskIndex disk) const {
+    return refusals_.contains(disk) && node_.first.now() < refusals_.at(disk).at + kRefusalCountsFor;
+  }
+
   void tellNearlyFull(const std::vector<storage::DiskStatus>& disks) {
     std::set<DiskIndex> now;
     for (const storage::DiskStatus& disk : disks)
-      if (isNearlyFull(disk)) now.insert(disk.index);
+      if (isNearlyFull(disk) || hasRefused(disk.index)) now.insert(disk.index);
     if (std::exchange(nearlyFull_, now) == now) return;
     for (uint32_t i = 0; i < node_.partitions.size(); ++i)
       node_.first.post(i, [partitions = node_.partitions[i], now] { partitions->setNearlyFull(now); });
@@ -125,13 +143,15 @@ class KeptSpace {
         asDeleted.deleted = segment.hiddenAt;
         if (asDeleted.topic)
           all.push_back(
-              {!asDeleted.isShortLived(), segment.hiddenAt, segment.id, segment.end, segment.disk, segment.bytes});
+              {0, !asDeleted.isShortLived(), segment.hiddenAt, segment.id, segment.end, segment.disk, segment.bytes});
       }
     }
     for (const storage::KeptLogInfo& log : node_.disks->keptLogs()) {
       const auto topic = image->keptTopic(log.id.topic);
-      if (topic && !log.isLeaving && !log.isSpared && log.bytes > 0)
-        all.push_back({!topic->isShortLived(), topic->deleted, log.id, std::nullopt, log.disk, log.bytes});
+      const metadata::Partition* deleted = topic ? topic->topic->partition(log.id.partition) : nullptr;
+      if (deleted != nullptr && !log.isLeaving && !log.isSpared && log.bytes > 0)
+        all.push_back({importanceOf(*deleted, node_.id), !topic->isShortLived(), topic->deleted, log.id, std::nullopt,
+                       log.disk, log.bytes});
     }
     std::set<DiskIndex> sharing;
     for (const storage::DiskStatus& other : node_.disks->status())
@@ -147,7 +167,7 @@ class KeptSpace {
   }
 
   // The last `spared` bytes stay.
-  Co<void> evictOldest(std::vector<KeptBytes> candidates, uint64_t wanted, uint64_t spared) {
+  Co<void> evictFirst(std::vector<KeptBytes> candidates, uint64_t wanted, uint64_t spared) {
     const uint64_t total = totalOf(candidates);
     uint64_t freed = 0;
     std::vector<kj::Promise<void>> discarded;
@@ -165,7 +185,14 @@ class KeptSpace {
     evictionShowsAt_ = node_.first.now() + kEvictionShowsWithin;
   }
 
+  // A write has failed on a disk that shows room, as under a quota. Each further one evicts twice as much.
+  struct Refusal {
+    Instant at;
+    uint64_t step = 0;
+  };
+
   NodeParts& node_;
+  std::map<DiskIndex, Refusal> refusals_;
   std::set<DiskIndex> nearlyFull_;  // as the shards know it
   Instant evictionShowsAt_;
   uint64_t percentForCopies_ = 1;  // of each disk, in the next step

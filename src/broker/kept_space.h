@@ -1,4 +1,5 @@
-// Removes deleted topics and records early, the oldest first, from the disks that need the space. On shard 0.
+// Removes deleted topics and records early from the disks that need the space: spare copies first, and
+// among equals the oldest. On shard 0.
 #pragma once
 #include "broker/node_parts.h"
 

@@ -66,16 +66,11 @@ Options withExpiryEvents(Options options, Shard& shard, NodeParts& node) {
   return options;
 }
 
-coordinator::GroupCoordinator::Options groupOptionsOf(const NodeParts& node) {
-  coordinator::GroupCoordinator::Options options = coordinatorOptions(node.settings, node.clientMemory);
-  options.settings.isClustered = node.isClustered();
-  return options;
-}
-
 struct ShardCoordinators {
   ShardCoordinators(Shard& shard, ShardBase& base, replica::Partitions& partitions, NodeParts& node)
       : index(shard.index()),
-        groups(shard, partitions, base.feed, withExpiryEvents(groupOptionsOf(node), shard, node)),
+        groups(shard, partitions, base.feed,
+               withExpiryEvents(coordinatorOptions(node.settings, node.clientMemory), shard, node)),
         transactions(shard, partitions, base.feed,
                      withExpiryEvents(transactionOptions(node.settings, node.clientMemory), shard, node)),
         gate(shard, partitions, base.feed),

@@ -13,7 +13,6 @@
 #include "broker/replica_logs.h"
 #include "controller/balancer.h"
 #include "controller/keeping.h"
-#include "controller/kept_topics.h"
 #include "coordinator/group_coordinator.h"
 #include "kafka/listener.h"
 #include "kafka/plain_batches.h"
@@ -43,12 +42,8 @@ class KafkaModule final : public Module {
       defaultHosts_[listener.name] = std::move(host);
     }
     registration_ = std::make_unique<Registration>(node_.first, *node_.controller, brokerRegistration(), heartbeat);
-    node_.followMetadata([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
-      registration_->metadataChanged();
-      if (!delta.deleted.empty() && !delta.keptTopics.empty() &&
-          controller::groupCoordinatorsOf(*image).contains(node_.id))
-        registration_->confirmSoon();
-    });
+    node_.followMetadata(
+        [this](const metadata::ImageRef&, const metadata::Delta&) { registration_->metadataChanged(); });
     co_await registration_->begin();
     if (node_.isClustered()) storeIncarnation(false);
   }
@@ -123,12 +118,6 @@ class KafkaModule final : public Module {
     acceptor_->start();
     registration_->onState(
         [this](const controller::BrokerState& state) { contact_.follow(state, registration_->quorumSilence()); });
-    registration_->onConfirmed([this](const coordinator::MetadataConfirmation& confirmation) {
-      if (!controller::groupCoordinatorsOf(*node_.controller->image()).contains(node_.id)) return;
-      for (uint32_t i = 0; i < node_.coordinators.size(); ++i)
-        node_.first.post(
-            i, [groups = node_.coordinators[i].groups, confirmation] { groups->confirmMetadata(confirmation); });
-    });
     co_await registration_->serve(
         [this]() -> kj::Promise<controller::BrokerLoad> { return load(); },
         [this]() -> kj::Promise<std::vector<controller::ReplicaLog>> { return logsToCompare(); });

@@ -128,29 +128,6 @@ Co<void> Registration::watchLoad(Measure measure) {
   }
 }
 
-Co<Result<controller::Answered>> Registration::beatAndConfirm() {
-  coordinator::MetadataConfirmation confirmation{shard_.now(), controller_.image()->epoch(),
-                                                 controller_.image()->offset()};
-  Result<controller::Answered> answer = co_await controller_.askWithoutApplying(heartbeat(), *interval_ * 4);
-  if (answer && onConfirmed_) {
-    confirmation.currentOffset = answer->offset;
-    onConfirmed_(confirmation);
-  }
-  co_return answer;
-}
-
-void Registration::confirmSoon() {
-  if (!interval_ || !onConfirmed_) return;
-  isConfirmationDue_ = true;
-  if (!std::exchange(isConfirming_, true)) tasks_.add(confirmWhileDue());
-}
-
-Co<void> Registration::confirmWhileDue() {
-  co_await kj::evalLater([] {});  // a subscriber of the metadata must not reach the controller
-  while (std::exchange(isConfirmationDue_, false) && !wantsStop_) std::ignore = co_await beatAndConfirm();
-  isConfirming_ = false;
-}
-
 Co<void> Registration::beat() {
   controller::BrokerState state;
   std::optional<int64_t> awaitedOffset;  // of the first response after a silence
@@ -159,7 +136,7 @@ Co<void> Registration::beat() {
     next = shard_.now() + *interval_;  // a slow answer does not put off the next one
     if (wantsStop_) continue;          // leave() speaks
     const Instant sent = shard_.now();
-    const auto answer = co_await beatAndConfirm();
+    const auto answer = co_await controller_.askWithoutApplying(heartbeat(), *interval_ * 4);
     if (!answer) {
       quorumSilence_ += std::clamp<Duration>(shard_.now() - sent, *interval_, *interval_ * 4);
       awaitedOffset.reset();
@@ -219,9 +196,6 @@ Co<Registration::Left> Registration::leave(Duration limit, Prepared prepared) {
   co_return Left::unanswered;
 }
 
-void Registration::stop() {
-  onConfirmed_ = nullptr;
-  tasks_.cancelAll();
-}
+void Registration::stop() { tasks_.cancelAll(); }
 
 }  // namespace mq::broker

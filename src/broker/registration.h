@@ -7,7 +7,6 @@
 #include <kj/async.h>
 
 #include "controller/controller.h"
-#include "coordinator/metadata_confirmation.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 
@@ -31,11 +30,6 @@ class Registration {
   kj::Promise<void> serve(Measure measure, Describe describe);
   // `call` gets the last known state after each regular heartbeat.
   void onState(std::function<void(const controller::BrokerState&)> call) { onState_ = std::move(call); }
-  // `call` gets what each answered heartbeat proves. Set it only right before serve().
-  void onConfirmed(std::function<void(const coordinator::MetadataConfirmation&)> call) {
-    onConfirmed_ = std::move(call);
-  }
-  void confirmSoon();  // by a heartbeat between the regular ones
   // For how long the regular heartbeats have had no response, or only responses that this node's metadata lags behind.
   // A pause of the whole process counts as one heartbeat.
   Duration quorumSilence() const { return quorumSilence_; }
@@ -50,8 +44,6 @@ class Registration {
 
  private:
   Co<void> beat();
-  Co<Result<controller::Answered>> beatAndConfirm();
-  Co<void> confirmWhileDue();
   Co<void> registerAgain();
   bool stopIfReplaced();
   controller::BrokerHeartbeat heartbeat() const;
@@ -68,8 +60,6 @@ class Registration {
   Prepared prepared_;
   Duration quorumSilence_{0};
   std::function<void(const controller::BrokerState&)> onState_;
-  std::function<void(const coordinator::MetadataConfirmation&)> onConfirmed_;
-  bool isConfirmationDue_ = false, isConfirming_ = false;
   controller::BrokerLoad load_;
   bool hasMetadataChanged_ = false;
   kj::Own<kj::PromiseFulfiller<void>> changed_;  // wakes reportLogs()

@@ -1,5 +1,4 @@
 #include "controller/active_controller.h"
-#include "controller/kept_topics.h"
 
 #include <algorithm>
 #include <tuple>
@@ -19,7 +18,6 @@ namespace {
 
 constexpr Duration kWatchEvery = 100ms;
 constexpr Duration kExpireEvery = 1s;
-constexpr Duration kDeletionKnownWithin = 500ms;
 constexpr Duration kReturnLeadersEvery = 500ms;
 constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
 constexpr Duration kHandOverWithin = 1s;
@@ -398,24 +396,13 @@ Co<void> ActiveController::returnVotes() {
 struct ActiveController::Dispatch {
   using Answer = kj::Promise<Result<Answered>>;
 
-  Answer operator()(const CreateTopicsRequest& r) const { return planCreation(&Planner::createTopics, r); }
-  Answer operator()(const DeleteTopicsRequest& r) const {
-    auto decision = [&office = self, &r](Now now) {
-      auto made = office.planner_.deleteTopics(now, r);
-      const auto keeps = [](const Record& record) { return std::holds_alternative<metadata::KeptTopicRecord>(record); };
-      if (office.peers_ != nullptr && std::ranges::any_of(made.records, keeps)) {
-        office.keptDeletionOffset_ = now.index;
-        office.keptDeletionAwaitedUntil_ = office.shard_.now() + kDeletionKnownWithin;
-      }
-      return made;
-    };
-    return self.decide(decision, ticket);
-  }
+  Answer operator()(const CreateTopicsRequest& r) const { return plan(&Planner::createTopics, r); }
+  Answer operator()(const DeleteTopicsRequest& r) const { return plan(&Planner::deleteTopics, r); }
   Answer operator()(const CreatePartitionsRequest& r) const { return plan(&Planner::createPartitions, r); }
   Answer operator()(const AlterConfigsRequest& r) const { return plan(&Planner::alterConfigs, r); }
   Answer operator()(const UpdateFeaturesRequest& r) const { return self.updateFeatures(r, ticket); }
   Answer operator()(const NodeSettings& r) const { return plan(&Planner::recordSettings, r); }
-  Answer operator()(const EnsureTopicsRequest& r) const { return planCreation(&Planner::ensureTopics, r); }
+  Answer operator()(const EnsureTopicsRequest& r) const { return plan(&Planner::ensureTopics, r); }
   Answer operator()(const AllocateProducerIdsRequest&) const {
     return self.decide([&planner = self.planner_](Now now) { return planner.allocateProducerIds(now); }, ticket);
   }
@@ -427,7 +414,6 @@ struct ActiveController::Dispatch {
   Answer operator()(const BrokerHeartbeat& r) const {
     self.sessions_.renew(*self.decided_, r, self.shard_.now());
     auto decision = [&office = self, &r](Now now) {
-      office.brokerOffsets_[r.id] = std::max(office.brokerOffsets_[r.id], r.offset);
       auto made = office.planner_.heartbeat(now, r);
       auto synced = office.unsynced_.heard(now.image, r, office.shard_.now());
       if (now.space != Space::none) std::ranges::move(synced, std::back_inserter(made.records));
@@ -447,7 +433,7 @@ struct ActiveController::Dispatch {
   Answer operator()(const RestoreKeptTopicRequest& r) const { return plan(&Planner::restoreKeptTopic, r); }
   Answer operator()(const EraseKeptTopicsRequest& r) const { return plan(&Planner::eraseKeptTopics, r); }
   Answer operator()(const AlterLinkRequest& r) const { return plan(&Planner::alterLink, r); }
-  Answer operator()(const RestoreTopicRequest& r) const { return plan(&Planner::restoreTopic, r); }
+  Answer operator()(const RestoreFromStoreRequest& r) const { return plan(&Planner::restoreFromStore, r); }
   Answer operator()(const ElectLeadersRequest& r) const { return self.electLeaders(r, ticket); }
   Answer operator()(const AlterReassignmentsRequest& r) const {
     auto decision = [&office = self, &r](Now now) {
@@ -470,26 +456,9 @@ struct ActiveController::Dispatch {
         leaders);
   }
 
-  template <class Planned, class Asked>
-  Answer planCreation(Plan<Planned> (Planner::*method)(Now, const Asked&) const, const Asked& request) const {
-    if (self.shard_.now() >= self.keptDeletionAwaitedUntil_) return plan(method, request);
-    return self.whenDeletionIsKnown().then([*this, method, &request] { return plan(method, request); });
-  }
-
   ActiveController& self;
   SignedTicket ticket;
 };
-
-// A coordinator keeps the recent offsets of a deleted topic only if a heartbeat shows that its name is still free
-// (coordinator/namesakes.h). It sends one at once, which a tool that creates the topic again must not overtake.
-Co<void> ActiveController::whenDeletionIsKnown() {
-  const int64_t offset = keptDeletionOffset_;
-  const std::set<NodeId> coordinators = groupCoordinatorsOf(*decided_);
-  const auto isBehind = [&](NodeId node) { return brokerOffsets_[node] < offset; };
-  for (const Instant limit = keptDeletionAwaitedUntil_;
-       shard_.now() < limit && std::ranges::any_of(coordinators, isBehind);)
-    co_await shard_.after(1ms);
-}
 
 Co<Result<Answered>> ActiveController::perform(const Request& request, SignedTicket ticket) {
   local_.checkOpen();

@@ -70,7 +70,6 @@ class ActiveController final : private Members::Office {
   Co<Result<Answered>> changeVoter(const ChangeVoterRequest& request);
   Co<Result<Answered>> describeQuorum();
   Co<Result<Answered>> describeBalance();
-  Co<void> whenDeletionIsKnown();
   Co<Result<Answered>> updateFeatures(UpdateFeaturesRequest request, SignedTicket ticket);
   Co<Result<Answered>> electLeaders(ElectLeadersRequest request, SignedTicket ticket);
   template <class Decide>
@@ -102,10 +101,7 @@ class ActiveController final : private Members::Office {
   int64_t leadsIn_ = 0;                                  // term; 0: does not lead
   bool isLeading_ = false;                               // and has taken up its office
   bool isFirstEntryDue_ = false;                         // that of Planner::takeOffice()
-  int64_t reviewedAt_ = -1;          // the image whose leaders were last checked against the settings
-  int64_t keptDeletionOffset_ = -1;  // of the last entry that has deleted a topic and kept it
-  Instant keptDeletionAwaitedUntil_;
-  std::map<NodeId, int64_t> brokerOffsets_;  // of their metadata, as their last heartbeats have said
+  int64_t reviewedAt_ = -1;  // the image whose leaders were last checked against the settings
   NodeId predecessor_ = kNoNode;
   Instant predecessorHeardAt_;
   const std::shared_ptr<Performing> performing_ = std::make_shared<Performing>();

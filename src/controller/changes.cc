@@ -318,8 +318,9 @@ std::string summaryOfValues(std::string_view lead, std::span<const Change::Value
   return text;
 }
 
-std::string topicRestoreCommand(std::string_view topic, const TopicId& id) {
-  return fmt::format("mq topic restore {} {}", flagWords("id", id.toString()), lastOperand(topic));
+std::string topicRestoreCommand(std::string_view topic, const TopicId& id, bool replaces) {
+  return fmt::format("mq topic restore {}{} {}", flagWords("id", id.toString()), replaces ? " --replace" : "",
+                     lastOperand(topic));
 }
 
 std::string recordsRestoreCommand(std::string_view topic, WallMs since, std::string_view flags) {
@@ -330,11 +331,12 @@ Changes changesOfNewTopic(const metadata::Image& after, const metadata::Topic& t
   return changesOfExistence(after, topic, /*isNew=*/true);
 }
 
-Changes changesOfDeletedTopic(const metadata::Image& before, const metadata::Topic& topic, bool isKept) {
+Changes changesOfDeletedTopic(const metadata::Image& before, const metadata::Image& after,
+                              const metadata::Topic& topic) {
   Changes changes = changesOfExistence(before, topic, /*isNew=*/false);
-  if (!isKept) return changes;
+  if (!after.keptTopic(topic.id)) return changes;
   changes.front().values.push_back({std::string(kKeptIdValue), topic.id.toString(), std::nullopt});
-  changes.front().undo = topicRestoreCommand(topic.name, topic.id);
+  changes.front().undo = topicRestoreCommand(topic.name, topic.id, /*replaces=*/after.topic(topic.name) != nullptr);
   changes.front().note = kWhileKeptNote;
   return changes;
 }

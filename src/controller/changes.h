@@ -39,12 +39,13 @@ std::string summaryOfValues(std::string_view lead, std::span<const Change::Value
 inline constexpr std::string_view kKeptIdValue = "id";
 inline constexpr std::string_view kWhileKeptNote =
     "A restore is possible only while 'mq topic list --deleted' shows the topic.";
-std::string topicRestoreCommand(std::string_view topic, const TopicId& id);
+std::string topicRestoreCommand(std::string_view topic, const TopicId& id, bool replaces = false);
 // `flags` begin with a blank.
 std::string recordsRestoreCommand(std::string_view topic, WallMs since, std::string_view flags = "");
 
 Changes changesOfNewTopic(const metadata::Image& after, const metadata::Topic& topic);
-Changes changesOfDeletedTopic(const metadata::Image& before, const metadata::Topic& topic, bool isKept);
+Changes changesOfDeletedTopic(const metadata::Image& before, const metadata::Image& after,
+                              const metadata::Topic& topic);
 Changes changesOfRestoredTopic(const metadata::Image& after, const metadata::Topic& topic, std::string_view formerName);
 Change changeOfErasure(const metadata::Topic& topic, bool isWholeTopic);
 // `keptSince`: the entry lowers a retention, and what that deletes is kept.

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "controller/elections.h"
+#include "controller/kept_topics.h"
 #include "controller/leaderless.h"
 #include "controller/outage.h"
 
@@ -211,7 +212,7 @@ void tellOfSettings(Lines& lines, const metadata::Image& before, const metadata:
       lines.addChanges({"config-changed", "of broker"}, changesOfSettings(before, after, resource, anyLowered),
                        resource.name.empty() ? "all" : resource.name);
     if (resource.type != metadata::ResourceType::topic || !before.topic(resource.name)) continue;
-    if (const metadata::TopicRef topic = after.topic(resource.name))
+    if (const metadata::TopicRef topic = after.topic(resource.name); topic && before.topic(topic->id))
       lines.addTopic({"config-changed", "of topic"}, resource.name,
                      changesOfSettings(before, after, resource, retentionLoweredAt(before, after, topic->id)));
   }
@@ -220,13 +221,20 @@ void tellOfSettings(Lines& lines, const metadata::Image& before, const metadata:
 // What has ended early. An expiry is no event.
 void tellOfKept(Lines& lines, const metadata::Image& before, const metadata::Applied& entry, const Author& author) {
   const metadata::Image& after = *entry.image;
+  std::optional<bool> wereTooMany;
   for (const TopicId& id : entry.delta->keptTopics) {
     const auto kept = before.keptTopic(id);
     if (!kept || after.keptTopic(id) || after.topic(id)) continue;
-    // Nobody has asked for the erasure of the kept topics that a deletion displaces.
-    if (!author.principal.empty() && entry.delta->deleted.empty())
+    if (!author.principal.empty()) {
       lines.addTopic({"kept-erased", "erased"}, kept->topic->name,
                      {changeOfErasure(*kept->topic, /*isWholeTopic=*/true)});
+      continue;
+    }
+    if (!wereTooMany) wereTooMany = keptPartitionCount(before) > kKeptPartitionsMax;
+    if (*wereTooMany)
+      lines.addTopic(
+          {"kept-evicted", fmt::format("erased, because at most {} deleted partitions are kept", kKeptPartitionsMax)},
+          kept->topic->name, {});
   }
   TopicId erased;
   for (const TopicIdPartition& id : entry.delta->hidden) {
@@ -276,8 +284,7 @@ std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Appli
       lines.add({"voters-changed", "voters"}, fmt::to_string(voter.id));
   for (NodeId id : delta.brokers) tell(lines, id, before.broker(id), after.broker(id));
   for (const auto& topic : delta.deleted)
-    lines.addTopic({"topic-deleted", "deleted"}, topic->name,
-                   changesOfDeletedTopic(before, *topic, after.keptTopic(topic->id) != nullptr));
+    lines.addTopic({"topic-deleted", "deleted"}, topic->name, changesOfDeletedTopic(before, after, *topic));
   for (const auto& topic : delta.created) {
     if (const auto kept = before.keptTopic(topic->id))
       lines.addTopic({"topic-restored", "restored"}, topic->name,

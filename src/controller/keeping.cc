@@ -53,14 +53,13 @@ std::vector<config::TopicSettings> retentionDefaultsOfBrokers(const metadata::Im
   return all;
 }
 
-RecordsRestore planRestore(const metadata::Hidden* hidden, WallMs since, Offset storedStart, Offset visibleStart,
-                           Offset retainedFrom) {
+RecordsRestore planRecordsRestore(const metadata::Hidden* hidden, WallMs since, metadata::StoredStart storedStart,
+                                  Offset visibleStart, Offset retainedFrom) {
   if (hidden == nullptr) return {visibleStart, visibleStart, visibleStart};
-  // The leader reports the trims of a queue only now and then, so it may have made some after the last step.
-  const Offset unmoved = hidden->isQueue ? hidden->start : visibleStart;
-  const Offset wanted = std::min(hidden->startAt(since).value_or(unmoved), visibleStart);
-  const Offset available = std::clamp(std::max(hidden->removeBelow, storedStart), wanted, visibleStart);
-  return {wanted, available, std::clamp(retainedFrom, available, visibleStart)};
+  const Offset wanted = std::min(hidden->startAt(since).value_or(visibleStart), visibleStart);
+  const Offset available = std::clamp(std::max<Offset>(hidden->removeBelow, storedStart), wanted, visibleStart);
+  return {wanted, available, std::clamp(retainedFrom, available, visibleStart),
+          hidden->removeBelow < available ? metadata::HiddenRemoval::retention : hidden->removal};
 }
 
 // The cut has ended a step. Otherwise a lower cut came later, and this one belongs to another history.

@@ -32,10 +32,11 @@ struct RecordsRestore {
   Offset wanted;     // the visible start at the time that was asked for
   Offset available;  // the records below it are gone
   Offset start;      // the present retention would delete the records below it again
+  metadata::HiddenRemoval removal = metadata::HiddenRemoval::none;  // of the last records below `available`
 };
 // `hidden` may be null. The offsets are the leader's (replica::HiddenStatus).
-RecordsRestore planRestore(const metadata::Hidden* hidden, WallMs since, Offset storedStart, Offset visibleStart,
-                           Offset retainedFrom);
+RecordsRestore planRecordsRestore(const metadata::Hidden* hidden, WallMs since, metadata::StoredStart storedStart,
+                                  Offset visibleStart, Offset retainedFrom);
 
 // Whether an unclean election has cut off deleted records that a restore to `start` would have brought back.
 bool isCutFromRestore(const metadata::Hidden& hidden, const metadata::CutHidden& cut, Offset start);

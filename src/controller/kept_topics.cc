@@ -15,6 +15,8 @@ namespace {
 
 using storage::KeptCopy;
 
+constexpr int64_t kClientMetadataAgeMs = 300'000;  // the default of metadata.max.age.ms
+
 // Chooses the leader and the replicas of one kept partition.
 class PartitionRestorer {
  public:
@@ -182,17 +184,38 @@ metadata::Retention longestRetention(std::span<const config::TopicSettings> defa
   return longest;
 }
 
-// A retention that was lowered before the deletion, or a default that was lowered since, would delete records at once.
-metadata::Configs restoredConfigs(const metadata::KeptTopic& kept, const metadata::Image& image,
-                                  const config::BrokerConfig& config, bool keepsAll) {
-  metadata::Configs configs = *kept.configs;
-  const config::TopicSettings settings = config::resolveTopic(config.settings().topicDefaults, configs);
-  const metadata::Retention present = longestRetention(retentionDefaultsOfBrokers(image, config), configs);
-  const metadata::Retention wanted = keepsAll ? metadata::Retention() : longerOf(present, kept.retention);
-  if (keepsAll || wanted.ms != present.ms) configs["retention.ms"] = fmt::to_string(wanted.ms);
-  if (keepsAll || wanted.bytes != present.bytes) configs["retention.bytes"] = fmt::to_string(wanted.bytes);
-  if (keepsAll && !settings.retentionPolicy.empty()) configs["retention.policy"] = "";
+metadata::Configs withoutRetention(metadata::Configs configs, const config::BrokerSettings& settings) {
+  configs["retention.ms"] = configs["retention.bytes"] = "-1";
+  if (!config::resolveTopic(settings.topicDefaults, configs).retentionPolicy.empty()) configs["retention.policy"] = "";
   return configs;
+}
+
+// A retention that was lowered before the deletion, or a default that was lowered since, only hides records.
+std::optional<metadata::Retention> formerRetentionOf(const metadata::KeptTopic& kept,
+                                                     std::span<const config::TopicSettings> defaults,
+                                                     const metadata::Configs& configs) {
+  const metadata::Retention present = longestRetention(defaults, configs);
+  const metadata::Retention former = longerOf(present, kept.retention);
+  return former != present ? std::optional(former) : std::nullopt;
+}
+
+// Clients that have used a namesake ignore a leader in an earlier epoch.
+void raiseEpochs(std::vector<RestoredPartition>& partitions, const metadata::Topic& namesake) {
+  for (size_t index = 0; index < std::min(partitions.size(), namesake.partitions.size()); ++index) {
+    metadata::Partition& state = partitions[index].state;
+    state.restoredEpoch = state.leaderEpoch = std::max(state.leaderEpoch, namesake.partitions[index]->leaderEpoch + 1);
+  }
+}
+
+// A replacement must be one that can be taken back.
+Result<void> checkReplaceable(const metadata::Image& image, const config::BrokerSettings& settings,
+                              const metadata::Topic& topic) {
+  if (!settings.deleteTopics)
+    return failure(Error::topicDeletionDisabled, "Topic deletion is disabled (delete.topic.enable).");
+  if (whyNotKept(image, settings, topic) == NotKept::no) return {};
+  return failure(Error::topicDeletionDisabled,
+                 "The present topic {} would not be kept, so it is not replaced. If you can lose it, delete it first.",
+                 topic.name);
 }
 
 void addErasure(std::vector<metadata::Record>& records, const metadata::KeptTopic& kept) {
@@ -201,6 +224,12 @@ void addErasure(std::vector<metadata::Record>& records, const metadata::KeptTopi
 }
 
 }  // namespace
+
+int64_t keptPartitionCount(const metadata::Image& image) {
+  int64_t count = 0;
+  for (const auto& [id, kept] : image.keptTopics()) count += kept->topic->partitionCount();
+  return count;
+}
 
 Result<void> checkComplete(const RestorePlan& plan) {
   constexpr size_t kNamedMax = 3;
@@ -214,14 +243,27 @@ Result<void> checkComplete(const RestorePlan& plan) {
                  fmt::join(named, "; "), count > kNamedMax ? fmt::format("; and {} more", count - kNamedMax) : "");
 }
 
-Result<RestorePlan> planTopicRestore(const metadata::Image& image, const config::BrokerConfig& config,
+Result<RestorePlan> planTopicRestore(const metadata::Image& present, const config::BrokerConfig& config,
                                      const RestoreKeptTopicRequest& request) {
   const config::BrokerSettings& settings = config.settings();
-  const metadata::KeptTopicRef kept = image.keptTopic(request.id);
+  const metadata::KeptTopicRef kept = present.keptTopic(request.id);
   if (!kept) return failure(Error::unknownTopicId, "No deleted topic with the id {} is kept.", request.id);
   RestorePlan plan{.name = request.name.empty() ? kept->topic->name : request.name,
-                   .configs = restoredConfigs(*kept, image, config, request.keepsAll),
+                   .configs = request.keepsAll ? withoutRetention(*kept->configs, settings) : *kept->configs,
                    .partitions = {}};
+  plan.formerRetention = formerRetentionOf(*kept, retentionDefaultsOfBrokers(present, config), plan.configs);
+  plan.idRefusedUntil =
+      plan.name == kept->topic->name ? kept->topic->idRefusedUntil : kept->deleted + kClientMetadataAgeMs;
+  if (request.replaces) plan.replaced = present.topic(plan.name);
+  std::vector<metadata::Record> deletion;
+  if (plan.replaced) {
+    if (Result<void> may = checkReplaceable(present, settings, *plan.replaced); !may) return may.failure();
+    deletion.emplace_back(metadata::KeptTopicRecord{.topicId = plan.replaced->id});
+  }
+  const metadata::ImageRef freed =
+      metadata::apply(std::make_shared<const metadata::Image>(present), deletion, present.offset(), present.epoch())
+          .image;
+  const metadata::Image& image = *freed;
   if (Result<void> isFree = checkFreeTopicName(image, plan.name); !isFree) return isFree.failure();
   if (metadata::isInternal(plan.name))
     return failure(Error::invalidTopicException, "{} is the name of an internal topic.", plan.name);
@@ -246,15 +288,9 @@ Result<RestorePlan> planTopicRestore(const metadata::Image& image, const config:
     placed.push_back(plan.partitions.back().state.replicas);
   }
   if (Result<void> fits = Placement(image, settings.partitionsMax).take(placed); !fits) return fits.failure();
+  for (const auto& [id, other] : image.keptTopics())
+    if (id != request.id && other->topic->name == plan.name) raiseEpochs(plan.partitions, *other->topic);
   return plan;
-}
-
-std::set<NodeId> groupCoordinatorsOf(const metadata::Image& image) {
-  std::set<NodeId> leaders;
-  if (const metadata::TopicRef topic = image.topic("__consumer_offsets"))
-    for (const metadata::PartitionRef& partition : topic->partitions) leaders.insert(partition->leader);
-  leaders.erase(kNoNode);
-  return leaders;
 }
 
 std::optional<metadata::Record> recordKeepingTopic(const Now& now, const config::BrokerSettings& settings,
@@ -273,12 +309,27 @@ Plan<Result<void>> Planner::restoreKeptTopic(Now now, const RestoreKeptTopicRequ
   if (Result<void> complete = checkComplete(*plan); !complete && !request.acceptsLoss) return {complete, {}};
   if (now.space != Space::plenty) return {noSpace(), {}};
   metadata::KeptTopic restored = *now.image.keptTopic(request.id);
-  metadata::Topic topic{.id = request.id, .name = plan->name, .partitions = {}, .created = restored.topic->created};
+  metadata::Topic topic{.id = request.id,
+                        .name = plan->name,
+                        .partitions = {},
+                        .created = restored.topic->created,
+                        .idRefusedUntil = plan->idRefusedUntil > now.wall ? plan->idRefusedUntil : WallMs(0)};
   for (const RestoredPartition& partition : plan->partitions)
     topic.partitions.push_back(std::make_shared<const metadata::Partition>(partition.state));
   restored.topic = std::make_shared<const metadata::Topic>(std::move(topic));
   restored.configs = std::make_shared<const metadata::Configs>(plan->configs);
-  return {{}, metadata::recordsCreating(restored)};
+  std::vector<metadata::Record> records;
+  if (plan->replaced) {
+    Plan<DeleteTopicsResponse> deletion = deleteTopics(now, {{{{}, plan->replaced->id}}});
+    if (!deletion.response.topics.front().result) return {deletion.response.topics.front().result, {}};
+    records = std::move(deletion.records);
+  }
+  std::ranges::move(metadata::recordsCreating(restored), std::back_inserter(records));
+  if (plan->formerRetention) {
+    const metadata::FormerRetention former{*plan->formerRetention, now.wall};
+    records.push_back(metadata::recordOf(request.id, &former));
+  }
+  return {{}, std::move(records)};
 }
 
 Plan<Result<void>> Planner::eraseKeptTopics(Now now, const EraseKeptTopicsRequest& request) const {

@@ -1,7 +1,7 @@
 // The decisions about deleted topics that are kept (metadata::KeptTopic): what a restore brings back, and from where.
 // Pure.
 #pragma once
-#include <set>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +12,7 @@ namespace mq::controller {
 
 // Beyond this, the topics with the shortest lives are erased first.
 inline constexpr int64_t kKeptPartitionsMax = 10'000;
+int64_t keptPartitionCount(const metadata::Image& image);
 
 struct RestoredPartition {
   NodeId leader = kNoNode;
@@ -29,16 +30,16 @@ struct RestorePlan {
   std::string name;
   metadata::Configs configs;
   std::vector<RestoredPartition> partitions;
+  std::optional<metadata::Retention> formerRetention = {};  // set if the topic had a longer one within the window
+  WallMs idRefusedUntil{0};                                 // as in metadata::Topic
+  metadata::TopicRef replaced = nullptr;
 };
 
-// Missing records are no failure here. Errors: UNKNOWN_TOPIC_ID, those of a topic's creation, and BROKER_NOT_AVAILABLE
-// if a broker has stopped since its report.
+// Missing records are no failure here. Errors: UNKNOWN_TOPIC_ID, those of a topic's creation, BROKER_NOT_AVAILABLE if a
+// broker has stopped since its report, and TOPIC_DELETION_DISABLED if the topic to replace would not be kept.
 Result<RestorePlan> planTopicRestore(const metadata::Image& image, const config::BrokerConfig& config,
                                      const RestoreKeptTopicRequest& request);
 // POLICY_VIOLATION, which names the first partitions that lack records.
 Result<void> checkComplete(const RestorePlan& plan);
-
-// The leaders of __consumer_offsets.
-std::set<NodeId> groupCoordinatorsOf(const metadata::Image& image);
 
 }  // namespace mq::controller

@@ -14,6 +14,16 @@ auto occursIn(const std::vector<NodeId>& nodes) {
   return [&nodes](NodeId node) { return std::ranges::count(nodes, node) > 0; };
 }
 
+Failure refuseChange(const metadata::Topic& topic, int32_t index, std::string_view broken) {
+  Logger* log = invariantLog;
+  MQ_CHECK(log != nullptr, topic.name, index, broken);
+  const Failure refusal = failure(Error::unknownServerError,
+                                  "a change of {}-{} is refused, because after it {}. This is a bug; please report it",
+                                  topic.name, index, broken);
+  log->error("partition-invariant-broken", "{}", refusal.message);
+  return refusal;
+}
+
 }  // namespace
 
 std::string_view brokenInvariantOf(const metadata::Partition& partition) {
@@ -43,16 +53,27 @@ std::string_view brokenInvariantOf(const metadata::Partition& partition) {
   return {};
 }
 
+std::string_view brokenInvariantOf(const metadata::Hidden& hidden) {
+  if (hidden.removedBelow > hidden.removeBelow) return "records are removed that nothing has ordered removed";
+  if (hidden.removeBelow > hidden.start) return "visible records are to be removed";
+  for (size_t step = 0; step < hidden.steps.size(); ++step) {
+    if (hidden.steps[step].from >= hidden.endOf(step)) return "a step of the start does not move it";
+    if (hidden.steps[step].first > hidden.steps[step].last) return "a step of the start ends before it begins";
+  }
+  return {};
+}
+
 Result<void> checkChange(const metadata::Topic& topic, int32_t index, const metadata::Partition& next) {
   const std::string_view broken = brokenInvariantOf(next);
   if (broken.empty() || !brokenInvariantOf(*topic.partition(index)).empty()) return {};
-  Logger* log = invariantLog;
-  MQ_CHECK(log != nullptr, topic.name, index, broken);
-  const Failure refusal = failure(Error::unknownServerError,
-                                  "a change of {}-{} is refused, because after it {}. This is a bug; please report it",
-                                  topic.name, index, broken);
-  log->error("partition-invariant-broken", "{}", refusal.message);
-  return refusal;
+  return refuseChange(topic, index, broken);
+}
+
+Result<void> checkChange(const metadata::Image& image, const TopicIdPartition& id, const metadata::Hidden& next) {
+  const std::string_view broken = brokenInvariantOf(next);
+  const metadata::HiddenRef present = image.hidden(id);
+  if (broken.empty() || (present && !brokenInvariantOf(*present).empty())) return {};
+  return refuseChange(*image.topic(id.topic), id.partition, broken);
 }
 
 void logBrokenInvariants(Logger* log) { invariantLog = log; }

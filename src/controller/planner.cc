@@ -213,7 +213,7 @@ class TopicMaker {
     created.replicationFactor = static_cast<int16_t>(placed->front().size());
     std::vector<Record> item;
     const bool isTimed = now_.image.level(metadata::kClusterVersion) >= metadata::kClusterVersionRestore;
-    item.push_back(TopicRecord{created.id, topic.name, isTimed ? now_.wall.value() : 0, {}});
+    item.push_back(TopicRecord{created.id, topic.name, isTimed ? now_.wall.value() : 0});
     item.push_back(partitionsRecord(now_.image, created.id, 0, *placed));
     for (auto& [name, value] : created.configs)
       item.push_back(configRecord({ResourceType::topic, topic.name}, name, value));

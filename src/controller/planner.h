@@ -105,7 +105,7 @@ class Planner {
 
   // planner_tier.cc
   Plan<AlterPartitionsResponse> alterTier(Now now, const AlterTierRequest& request) const;
-  Plan<CreateTopicsResponse> restoreTopic(Now now, const RestoreTopicRequest& request) const;
+  Plan<CreateTopicsResponse> restoreFromStore(Now now, const RestoreFromStoreRequest& request) const;
 
   // planner_hidden.cc: the deleted records of live topics.
   Plan<AlterPartitionsResponse> alterHidden(Now now, const AlterHiddenRequest& request) const;

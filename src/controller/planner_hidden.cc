@@ -3,6 +3,7 @@
 #include <set>
 
 #include "controller/keeping.h"
+#include "controller/partition_invariants.h"
 #include "controller/planner.h"
 
 namespace mq::controller {
@@ -12,8 +13,6 @@ using metadata::Hidden;
 using metadata::HiddenRemoval;
 using metadata::HidingStep;
 
-constexpr size_t kQueueTrims = 100, kQueueHours = 6;  // within one window
-constexpr int64_t kMsPerHour = 3'600'000;
 // Retention moves the start at each of its checks. Beyond the first number of steps, those moves share one.
 constexpr size_t kSeparateSteps = 16, kHidingStepsMax = 128;
 constexpr size_t kExpiredPerEntry = 2000;
@@ -41,15 +40,21 @@ void joinFirstSteps(Hidden& hidden, size_t count) {
   hidden.steps.erase(hidden.steps.begin() + 1, hidden.steps.begin() + static_cast<ptrdiff_t>(count));
 }
 
-bool isTrimmedLikeQueue(const Hidden& hidden, WallMs now, int64_t windowMs) {
-  size_t trims = 0;
-  std::set<int64_t> hours;
-  for (const HidingStep& step : hidden.steps) {
-    if (step.cause != HidingStep::Cause::trim || !isWithinWindow(step.last, now, windowMs)) continue;
-    ++trims;
-    hours.insert(step.last.value() / kMsPerHour);
-  }
-  return trims >= kQueueTrims || hours.size() >= kQueueHours;
+// Each trim removes at most one older trim, because 0.10.0 may have kept more of them.
+void limitTrims(Hidden& hidden) {
+  std::vector<Offset> keptEnds;
+  for (size_t step = 0; step < hidden.steps.size(); ++step)
+    if (hidden.steps[step].cause == HidingStep::Cause::trim && hidden.endOf(step) > hidden.removeBelow)
+      keptEnds.push_back(hidden.endOf(step));
+  if (keptEnds.size() > metadata::kTrimsKept) raiseRemoval(hidden, keptEnds.front(), HiddenRemoval::laterTrims);
+}
+
+// Removed steps only let a restore name its loss, for which one is enough.
+void joinRemovedSteps(Hidden& hidden) {
+  if (hidden.steps.size() <= metadata::kTrimsKept) return;
+  size_t removed = 0;
+  while (removed < hidden.steps.size() && hidden.endOf(removed) <= hidden.removeBelow) ++removed;
+  joinFirstSteps(hidden, removed);
 }
 
 void addStep(Hidden& hidden, const AlterHiddenRequest::Partition& asked, const Now& now) {
@@ -95,15 +100,11 @@ Result<Hidden> nextHidden(const Now& now, const config::BrokerSettings& settings
       return failure(Error::policyViolation, "the controller's settings keep no records of this topic");
     addStep(next, asked, now);
     addEpochs(next, asked.epochs);
-    if (asked.cause == HidingStep::Cause::trim &&
-        (next.isQueue || isTrimmedLikeQueue(next, now.wall, settings.restoreWindowMs))) {
-      next.isQueue = true;
-      raiseRemoval(next, next.start, HiddenRemoval::notKept);
-      joinFirstSteps(next, next.steps.size());
-    }
+    if (asked.cause == HidingStep::Cause::trim) limitTrims(next);
   }
   if (asked.isRemoved) raiseRemoval(next, asked.to, HiddenRemoval::notKept);
-  raiseRemoval(next, asked.removedBelow, HiddenRemoval::expired);  // by retention
+  raiseRemoval(next, asked.removedBelow, HiddenRemoval::retention);
+  joinRemovedSteps(next);
   next.removedBelow = std::clamp(asked.removedBelow, next.removedBelow, next.start);
   if (!present || next != *present) next.epoch = asked.leaderEpoch;
   return next;
@@ -113,8 +114,11 @@ Result<Hidden> nextHidden(const Now& now, const config::BrokerSettings& settings
 void storeHidden(std::vector<metadata::Record>& records, const metadata::Image& image, const TopicIdPartition& id,
                  const Hidden& next) {
   const metadata::HiddenRef present = image.hidden(id);
-  if (next.steps.empty() ? present != nullptr : !present || *present != next)
-    records.push_back(metadata::recordOf(id, next.steps.empty() ? nullptr : &next));
+  if (next.steps.empty()) {
+    if (present) records.push_back(metadata::recordOf(id, nullptr));
+  } else if ((!present || *present != next) && checkChange(image, id, next)) {
+    records.push_back(metadata::recordOf(id, &next));
+  }
 }
 
 // The proposal of a new leader forgets the hidden records that its log lacks. A diverged replica must not.
@@ -144,7 +148,6 @@ std::optional<Hidden> afterExpiry(const Hidden& present, WallMs now, int64_t win
   if (forgotten == present.steps.size() && present.isRemoved()) return Hidden{};
   Hidden next = present;
   raiseRemoval(next, present.endOf(expired - 1), HiddenRemoval::expired);
-  if (forgotten > 0) next.isQueue = false;  // the first step of a queue has all its trims
   joinFirstSteps(next, forgotten);
   return next == present ? std::nullopt : std::optional(std::move(next));
 }

@@ -125,7 +125,7 @@ Plan<AlterPartitionsResponse> Planner::alterTier(Now now, const AlterTierRequest
   return plan;
 }
 
-Plan<CreateTopicsResponse> Planner::restoreTopic(Now now, const RestoreTopicRequest& request) const {
+Plan<CreateTopicsResponse> Planner::restoreFromStore(Now now, const RestoreFromStoreRequest& request) const {
   now.isExemptFromLimits = true;
   Plan<CreateTopicsResponse> plan = createTopics(now, {.topics = {request.topic}});
   Result<CreatedTopic>& created = plan.response.topics.front().result;
@@ -150,7 +150,7 @@ Plan<CreateTopicsResponse> Planner::restoreTopic(Now now, const RestoreTopicRequ
     auto* made = std::get_if<metadata::PartitionsRecord>(&record);
     if (made != nullptr) made->topicId = created->id;
     for (size_t i = 0; made != nullptr && i < made->partitions.size(); ++i) {
-      const RestoreTopicRequest::Partition& restored = request.partitions[static_cast<size_t>(made->first) + i];
+      const RestoreFromStoreRequest::Partition& restored = request.partitions[static_cast<size_t>(made->first) + i];
       made->partitions[i].leaderEpoch = std::max(restored.leaderEpoch.value(), restored.head.lastEpoch.value() + 1);
     }
   }

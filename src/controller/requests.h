@@ -291,7 +291,7 @@ struct AlterTierRequest {
 };
 
 // Creates a topic whose records are in tiered storage, together with its heads. Answered with a CreateTopicsResponse.
-struct RestoreTopicRequest {
+struct RestoreFromStoreRequest {
   struct Partition {
     LeaderEpoch leaderEpoch{0};  // the first one; raised above head.lastEpoch
     metadata::TierHead head;     // sequence 0: the partition starts empty
@@ -355,6 +355,7 @@ struct RestoreKeptTopicRequest {
   bool keepsAll = false;  // its retention becomes unlimited
   bool acceptsLoss = false;
   std::vector<KeptReport> reports = {};
+  bool replaces = false;  // a topic that has the name is deleted and kept, in the same entry
 };
 // Topics that are not kept are skipped.
 struct EraseKeptTopicsRequest {
@@ -562,7 +563,7 @@ using Request =
                  UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
                  BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
                  UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest, WithdrawReplicasRequest,
-                 NodeSettings, AlterTierRequest, RestoreTopicRequest, AlterSecurityRequest, AlterLinkRequest,
+                 NodeSettings, AlterTierRequest, RestoreFromStoreRequest, AlterSecurityRequest, AlterLinkRequest,
                  AlterHiddenRequest, RestoreRecordsRequest, EraseRecordsRequest, RestoreKeptTopicRequest,
                  EraseKeptTopicsRequest, DescribeBalanceRequest>;
 using Response =

@@ -67,7 +67,6 @@ struct GroupSettings {
   security::AccessPolicy access;  // a regular expression matches only topics that its member may describe
   std::shared_ptr<ClientMemory> memory = std::make_shared<ClientMemory>();  // of the node
   ExpiryListener onExpiry = nullptr;
-  bool isClustered = false;  // otherwise the node's metadata is never behind
 };
 
 inline constexpr size_t kHistoryMax = 32;  // rebalances that a group remembers
@@ -88,6 +87,14 @@ void tellHistory(const std::deque<Rebalance>& rebalances, WallMs loadedAt, Descr
     told.members = static_cast<int32_t>(rebalance.members);
     told.reason = rebalance.reason;
   }
+}
+
+template <class Member>
+std::vector<std::string> keysOf(const std::map<std::string, Member>& members) {
+  std::vector<std::string> ids;
+  ids.reserve(members.size());
+  for (const auto& entry : members) ids.push_back(entry.first);
+  return ids;
 }
 
 struct ClassicMember {
@@ -137,6 +144,7 @@ class ClassicGroup {
   const std::string& protocolType() const { return protocolType_; }  // empty: offsets only
   WallMs stateSince() const { return stateSince_; }
   size_t memberCount() const { return members_.size(); }
+  std::vector<std::string> memberIds() const { return keysOf(members_); }
   uint64_t memberMemory() const;  // of subscriptions and assignments
   size_t pendingCount() const { return pending_.size(); }
   bool hasInstance(const std::string& instance) const { return instances_.contains(instance); }

@@ -57,6 +57,7 @@ class ConsumerGroup {
   virtual uint64_t stateMemory() const { return 0; }  // besides its members
   uint64_t memberMemory() const;                      // of subscriptions and assignments
   size_t memberCount() const { return members_.size(); }
+  std::vector<std::string> memberIds() const { return keysOf(members_); }
   int32_t epoch() const { return epoch_; }
   WallMs emptySince() const { return emptySince_; }  // only while it is empty
   // During a load. The departure of the last member began the last epoch of an empty group.

@@ -7,7 +7,6 @@ namespace mq::coordinator {
 GroupCoordinator::GroupCoordinator(Shard& shard, replica::Partitions& partitions, controller::MetadataFeed& feed,
                                    Options options)
     : options_(std::move(options)),
-      feed_(feed),
       led_(shard, partitions, feed,
            {options_.node, std::string(kOffsetsTopic), options_.commitWithin,
             [this](GroupEvent event) {
@@ -18,29 +17,19 @@ GroupCoordinator::GroupCoordinator(Shard& shard, replica::Partitions& partitions
            }) {
   subscription_ = feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
     const int64_t before = std::exchange(imageOffset_, image->offset());
-    led_.forEachActive<Groups>([&](Groups& groups) { groups.followTopics(before, *image, delta); });
-    bool isSweepDue = !delta.deleted.empty() || !delta.keptTopics.empty();
-    if (!delta.created.empty())
-      led_.forEachActive<Groups>([&](Groups& groups) { isSweepDue |= groups.awaitsVerdicts(); });
-    if (isSweepDue) sweepSoon();
-    passConfirmation();
+    led_.forEachActive<Groups>([&](Groups& groups) {
+      groups.followTopics(before, *image, delta);
+      groups.noteRestores(delta);
+    });
+    const bool restores = std::ranges::any_of(delta.created, &metadata::Topic::wasRestored);
+    if (!delta.deleted.empty() || !delta.keptTopics.empty() || restores) sweepSoon();
   });
 }
 
-void GroupCoordinator::confirmMetadata(const MetadataConfirmation& confirmation) {
-  confirmation_ = confirmation;
-  passConfirmation();
-}
-
-void GroupCoordinator::passConfirmation() {
-  if (!confirmation_ || confirmation_->currentOffset > imageOffset_) return;
-  const MetadataConfirmation confirmation = *std::exchange(confirmation_, std::nullopt);
-  bool isSweepDue = false;
-  led_.forEachActive<Groups>([&](Groups& groups) {
-    groups.confirmMetadata(confirmation, *feed_.image());
-    isSweepDue |= groups.awaitsVerdicts();
-  });
-  if (isSweepDue) sweepSoon();
+std::vector<std::string> GroupCoordinator::groupsWithKeptOffsets(const TopicId& topic) {
+  std::vector<std::string> ids;
+  led_.forEachActive<Groups>([&](Groups& groups) { groups.addGroupsWithKeptOffsets(topic, ids); });
+  return ids;
 }
 
 void GroupCoordinator::sweepSoon() {

@@ -42,8 +42,7 @@ class GroupCoordinator {
   std::vector<int32_t> led() const { return led_.list(); }
 
   void setOffsetsRetention(Duration retention);
-  // It counts once this shard has the metadata that it names.
-  void confirmMetadata(const MetadataConfirmation& confirmation);
+  std::vector<std::string> groupsWithKeptOffsets(const TopicId& topic);  // without the partitions that are loading
 
   // Answers all who wait and takes nothing any more.
   void stop() { led_.stop(); }
@@ -62,12 +61,9 @@ class GroupCoordinator {
 
  private:
   void sweepSoon();
-  void passConfirmation();
   Error whyNotServed(int32_t partition) const;
 
   Options options_;
-  controller::MetadataFeed& feed_;
-  std::optional<MetadataConfirmation> confirmation_;  // that the groups have yet to get
   GroupListener listener_;
   Groups::Counters counters_;
   LedPartitions led_;

@@ -560,14 +560,13 @@ void Groups::loaded(const Now& now) {
   }
   // What was deleted while nobody was here is found by the first sweep.
   for (auto& [id, group] : groups_) {
-    noteLoadedDeletions(id, group, now);
     for (const auto& [name, topic] : group.offsets.topics()) {
       if (!topic.id.isZero() && now.image.wasDeleted(topic.id)) nextSweep_ = now.instant;
       if (isPartitionLost(now.image, {topic.id, topic.entries.back().partition})) nextSweep_ = now.instant;
       if (mustMove(now.image, name, topic.id)) sweepSoon(now);
     }
   }
-  if (!kept_.empty() || awaitsVerdicts()) sweepSoon(now);
+  if (!kept_.empty()) sweepSoon(now);
 }
 
 void Groups::sweepSoon(const Now& now) {
@@ -579,7 +578,7 @@ void Groups::sweepSoon(const Now& now) {
 // --- time
 
 std::optional<Instant> Groups::deadline() const {
-  std::optional<Instant> next = groups_.empty() && kept_.empty() && !awaitsVerdicts() ? std::nullopt : nextSweep_;
+  std::optional<Instant> next = groups_.empty() && kept_.empty() && restored_.empty() ? std::nullopt : nextSweep_;
   if (!kept_.empty()) next = std::min(next.value_or(nextMemoryCheck_), nextMemoryCheck_);
   if (wakes_.empty()) return next;
   return std::min(next.value_or(wakes_.begin()->first), wakes_.begin()->first);
@@ -624,14 +623,19 @@ void Groups::expire(const Now& now, Effects& effects) {
   while (next != groups_.end() || nextKept != kept_.end()) {
     if (effects.records.size() >= kSweptRecordsPerStep) return;
     const bool isGroup = next != groups_.end() && (nextKept == kept_.end() || next->first <= nextKept->first);
+    // Members leave in the step in which the offsets return. Their records apply at once, so they must come first.
+    const auto restored = isGroup ? restoredTopicOfMembers(next->first, now.image) : std::nullopt;
+    if (restored && !effects.records.empty()) return;
     sweepAfter_ = isGroup ? next->first : nextKept->first;
+    if (restored) removeMembers(*sweepAfter_, *restored, now, effects);
     if (isGroup) sweep(*sweepAfter_, (next++)->second, now, effects);
     if (nextKept != kept_.end() && nextKept->first == *sweepAfter_) sweepKept((nextKept++)->first, now, effects);
+    if (restored) return settle(*sweepAfter_, effects);
   }
   sweepAfter_.reset();
   if (std::exchange(sweepsAgain_, false)) return;
-  namesakes_.forgetDecided();
-  hasOffsetsToMove_ = awaitsVerdicts();
+  restored_.clear();
+  hasOffsetsToMove_ = false;
   if (now.instant >= nextCheck_) nextCheck_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
   nextSweep_ = nextCheck_;
 }
@@ -657,10 +661,9 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
   const WallMs emptySince = group.consumer ? group.consumer->emptySince() : classic.stateSince();
   size_t kept = 0, deleted = 0;
   controller::Changes expired;
-  deleteDoubtfulPending(id, group, effects);
   for (const auto& [name, topic] : group.offsets.topics()) {
     std::vector<controller::Change::Value> forgotten;
-    const bool moves = keepOffsets(id, group, name, topic, now, effects);
+    const bool moves = keepOffsets(id, name, topic, now, effects);
     const bool isGone = moves || (!topic.id.isZero() && now.image.wasDeleted(topic.id));
     std::optional<bool> isUnused;
     for (const auto& entry : topic.entries) {

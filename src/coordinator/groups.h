@@ -13,7 +13,6 @@
 #include "coordinator/classic_group.h"
 #include "coordinator/committed_offsets.h"
 #include "coordinator/consumer_group.h"
-#include "coordinator/namesakes.h"
 #include "coordinator/pending_offsets.h"
 #include "coordinator/share_state.h"
 #include "coordinator/state_machine.h"
@@ -120,13 +119,8 @@ class Groups final : public StateMachine {
   // Keeps the matches of regular expressions up to date without a scan of all topics. See TopicMatcher::follow.
   void followTopics(int64_t before, const metadata::Image& image, const metadata::Delta& delta) {
     matcher_.follow(before, image, delta);
-    if (settings_.isClustered) namesakes_.follow(image, delta);
   }
-  // As Namesakes::confirm(). After either call, sweepSoon() is due if awaitsVerdicts().
-  void confirmMetadata(const MetadataConfirmation& confirmation, const metadata::Image& image) {
-    namesakes_.confirm(confirmation, image);
-  }
-  bool awaitsVerdicts() const { return !namesakes_.isEmpty(); }
+  void noteRestores(const metadata::Delta& delta);  // the next sweep removes the members that read those topics
   // Topics were deleted, restored or erased, or the retention is shorter: their offsets move or go soon.
   void sweepSoon(const Now& now);
 
@@ -137,6 +131,7 @@ class Groups final : public StateMachine {
     return groups_.contains(id) ? &groups_.at(id).offsets : nullptr;
   }
   bool hasKeptOffsets(const std::string& id, const metadata::Image& image) const;  // in a deleted topic
+  void addGroupsWithKeptOffsets(const TopicId& topic, std::vector<std::string>& ids) const;
   bool hasHadMembers(const std::string& id) const;
   const std::deque<Rebalance>* history(const std::string& group);  // null: no such group
   bool hasMembers(const std::string& id) const { return groups_.contains(id) && !groups_.at(id).isEmpty(); }
@@ -158,7 +153,6 @@ class Groups final : public StateMachine {
     std::optional<ClassicGroup> classic;      // always there; unused while the group is in the consumer protocol
     std::unique_ptr<ConsumerGroup> consumer;  // null: it is not; also a share or streams group
     CommittedOffsets offsets;
-    Instant lastCommit = Instant::min();  // when it arrived, or else when the group was loaded
     std::unique_ptr<Rewind> lastRewind;
     void noteRewind(const wire::OffsetCommitRequest& asked, const wire::OffsetCommitResponse& response, WallMs now);
     bool isEmpty() const { return consumer ? consumer->isEmpty() : classic->isEmpty(); }
@@ -221,19 +215,18 @@ class Groups final : public StateMachine {
   // The topic that had this name is kept, or is back under another one.
   static bool mustMove(const metadata::Image& image, std::string_view name, const TopicId& topic);
   bool applyKeptOffset(const struct OffsetKey& key, std::optional<Bytes> value);  // false: it is an ordinary offset
-  void noteLoadedDeletions(const std::string& id, Group& group, const Now& now);
   // Returns whether the offsets leave the group now.
-  bool keepOffsets(const std::string& id, const Group& group, const std::string& name,
-                   const CommittedOffsets::Topic& topic, const Now& now, Effects& effects) const;
+  bool keepOffsets(const std::string& id, const std::string& name, const CommittedOffsets::Topic& topic, const Now& now,
+                   Effects& effects) const;
   bool hasRoomToKeep(const TopicId& topic, const metadata::Image& image) const;
   void reportLostOffsets(const std::string& id, const std::string& name, const CommittedOffsets::Topic& topic,
-                         std::string_view why, const Now& now, Effects& effects) const;
-  bool isDoubtful(const Group& group, const TopicId& topic) const;
-  void deleteDoubtfulPending(const std::string& id, const Group& group, Effects& effects) const;
+                         const Now& now, Effects& effects) const;
+  std::optional<std::string> restoredTopicOfMembers(const std::string& id, const metadata::Image& image) const;
+  void removeMembers(const std::string& id, const std::string& restoredTopic, const Now& now, Effects& effects);
   void sweepKept(const std::string& id, const Now& now, Effects& effects);
   // While one of these holds, the client must wait for the sweep.
   bool awaitsRestoredOffsets(const std::string& id, const metadata::Image& image) const;
-  bool wouldReplaceKept(const CommittedOffsets& stored, const std::string& name, const TopicId& topic,
+  bool wouldReplaceKept(const std::string& id, const std::string& name, const TopicId& topic,
                         const metadata::Image& image) const;
 
   const GroupSettings& settings_;
@@ -243,8 +236,8 @@ class Groups final : public StateMachine {
   TopicMatcher matcher_;  // outlives the groups
   std::map<std::string, Group> groups_;
   std::map<std::string, KeptOffsets> kept_;  // by group, which need not exist
-  Namesakes namesakes_;
-  Instant nextMemoryCheck_;  // while offsets are kept
+  std::set<std::string> restored_;           // the topics that have returned since the last sweep
+  Instant nextMemoryCheck_;                  // while offsets are kept
   std::set<std::pair<Instant, std::string>> wakes_;
   bool isLoaded_ = false;
   WallMs recordTime_ = kNoTimestamp;

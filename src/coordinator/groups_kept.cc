@@ -1,7 +1,8 @@
 // Groups: the offsets of deleted topics that can still be restored.
 //
 // They leave their group, which then behaves as in Kafka, and a namesake of the topic cannot overwrite them. They are
-// stored under a name that no topic can have, and return when their topic does.
+// stored under a name that no topic can have, and return when their topic does. The members of the group may have
+// positions in a namesake by then, so they are removed, and fetch the offsets when they join again.
 #include <algorithm>
 
 #include "base/escape.h"
@@ -12,7 +13,8 @@ namespace mq::coordinator {
 namespace {
 
 constexpr std::string_view kKeptPrefix = "kept:";
-constexpr std::string_view kLackOfMemory = "client.state.max.bytes was filling up";
+
+std::string keptNameOf(const TopicId& topic) { return fmt::format("{}{}", kKeptPrefix, topic); }
 
 LogRecord copiedOffset(const OffsetKey& key, const TopicId& topic, const CommittedOffsets::Entry& entry,
                        WallMs committed) {
@@ -49,27 +51,39 @@ bool Groups::applyKeptOffset(const OffsetKey& key, std::optional<Bytes> value) {
   return true;
 }
 
-void Groups::noteLoadedDeletions(const std::string& id, Group& group, const Now& now) {
-  group.lastCommit = now.instant;
-  if (!settings_.isClustered) return;
-  const auto note = [&](const std::string& name, const TopicId& topic) {
-    if (mustMove(now.image, name, topic)) namesakes_.addLoaded(now.image, name, topic);
+void Groups::noteRestores(const metadata::Delta& delta) {
+  for (const metadata::TopicRef& topic : delta.created)
+    if (topic->wasRestored()) restored_.insert(topic->name);
+}
+
+// A coordinator that has loaded its groups after the restore knows of it only by the offsets.
+std::optional<std::string> Groups::restoredTopicOfMembers(const std::string& id, const metadata::Image& image) const {
+  const Group& group = groups_.at(id);
+  if (!hasOffsetsToMove_ || group.isEmpty() || group.is(GroupType::share)) return std::nullopt;
+  const auto isRead = [&](const std::string& topic) {
+    return group.consumer ? group.consumer->subscribes(topic, image) : group.classic->subscribes(topic);
   };
-  for (const auto& [name, topic] : group.offsets.topics()) note(name, topic.id);
-  for (const PendingOffsets::Place& place : pending_.placesOf(id))
-    for (const TopicId& topic : pending_.topicsAt(place)) note(place.topic, topic);
+  if (const auto name = std::ranges::find_if(restored_, isRead); name != restored_.end()) return *name;
+  if (!kept_.contains(id)) return std::nullopt;
+  for (const auto& [name, topic] : kept_.at(id).offsets.topics())
+    if (const metadata::TopicRef live = image.topic(topic.id); live && isRead(live->name)) return live->name;
+  return std::nullopt;
 }
 
-bool Groups::isDoubtful(const Group& group, const TopicId& topic) const {
-  return namesakes_.judge(topic, group.lastCommit) == Namesakes::Verdict::doubtful;
-}
-
-// Their marker may come after the doubt is forgotten.
-void Groups::deleteDoubtfulPending(const std::string& id, const Group& group, Effects& effects) const {
-  if (!namesakes_.hasDoubts()) return;
-  for (const PendingOffsets::Place& place : pending_.placesOf(id))
-    if (std::ranges::any_of(pending_.topicsAt(place), [&](const TopicId& topic) { return isDoubtful(group, topic); }))
-      effects.records.push_back(offsetTombstone({id, place.topic, place.partition}));
+// All of them, because a classic group stores its members only when it is stable or empty.
+void Groups::removeMembers(const std::string& id, const std::string& restoredTopic, const Now& now, Effects& effects) {
+  Group& group = groups_.at(id);
+  wire::LeaveGroupRequest::MemberIdentity member;
+  member.groupInstanceId.reset();
+  member.reason = fmt::format("topic {} was restored", restoredTopic);
+  for (const std::string& memberId : group.consumer ? group.consumer->memberIds() : group.classic->memberIds()) {
+    member.memberId = memberId;
+    if (group.consumer)
+      group.consumer->removeMember(member, now, writer(effects), effects);
+    else
+      group.classic->leave(member, now, effects);
+  }
+  ++counters_.rebalances;
 }
 
 // Kept offsets go before health warns of the memory, and those of short-lived topics leave room for the others.
@@ -81,13 +95,15 @@ bool Groups::hasRoomToKeep(const TopicId& topic, const metadata::Image& image) c
 }
 
 void Groups::reportLostOffsets(const std::string& id, const std::string& name, const CommittedOffsets::Topic& topic,
-                               std::string_view why, const Now& now, Effects& effects) const {
+                               const Now& now, Effects& effects) const {
   std::vector<controller::Change::Value> offsets;
   offsets.reserve(topic.entries.size());
   for (const CommittedOffsets::Entry& entry : topic.entries)
     offsets.push_back({fmt::format("{}:{}", name, entry.partition), fmt::to_string(entry.offset.value()), {}});
   const std::string summary = controller::summaryOfValues(
-      fmt::format("offsets of group {} in a deleted topic were dropped, because {}", quoteShort(id), why), offsets);
+      fmt::format("offsets of group {} in a deleted topic were dropped, because client.state.max.bytes was filling up",
+                  quoteShort(id)),
+      offsets);
   effects.notes.push_back({std::string(kKeptOffsetsLost), summary});
   if (!settings_.onExpiry) return;
   controller::Change change{.subject = "group:" + id, .summary = summary, .topic = name};
@@ -96,19 +112,14 @@ void Groups::reportLostOffsets(const std::string& id, const std::string& name, c
   effects.deeds.emplace_back(std::bind_front(settings_.onExpiry, kKeptOffsetsLost, controller::Changes{change}));
 }
 
-bool Groups::keepOffsets(const std::string& id, const Group& group, const std::string& name,
-                         const CommittedOffsets::Topic& topic, const Now& now, Effects& effects) const {
-  const Namesakes::Verdict verdict = namesakes_.judge(topic.id, group.lastCommit);
-  if (verdict == Namesakes::Verdict::doubtful && !now.image.wasDeleted(topic.id)) {
-    reportLostOffsets(id, name, topic, "they may belong to a later topic of that name", now, effects);
-    return true;
-  }
-  if (verdict != Namesakes::Verdict::certain || !mustMove(now.image, name, topic.id)) return false;
+bool Groups::keepOffsets(const std::string& id, const std::string& name, const CommittedOffsets::Topic& topic,
+                         const Now& now, Effects& effects) const {
+  if (!mustMove(now.image, name, topic.id)) return false;
   if (!hasRoomToKeep(topic.id, now.image)) {
-    reportLostOffsets(id, name, topic, kLackOfMemory, now, effects);
+    reportLostOffsets(id, name, topic, now, effects);
     return true;
   }
-  const std::string keptName = fmt::format("{}{}", kKeptPrefix, topic.id);
+  const std::string keptName = keptNameOf(topic.id);
   for (const CommittedOffsets::Entry& entry : topic.entries)
     effects.records.push_back(copiedOffset({id, keptName, entry.partition}, topic.id, entry, entry.committed));
   return true;
@@ -120,7 +131,7 @@ void Groups::sweepKept(const std::string& id, const Now& now, Effects& effects) 
   for (const auto& [name, topic] : kept_.at(id).offsets.topics()) {
     if (const metadata::KeptTopicRef kept = now.image.keptTopic(topic.id)) {
       if (hasRoomToKeep(topic.id, now.image)) continue;
-      reportLostOffsets(id, kept->topic->name, topic, kLackOfMemory, now, effects);
+      reportLostOffsets(id, kept->topic->name, topic, now, effects);
     }
     const metadata::TopicRef live = now.image.topic(topic.id);
     const auto isCommittedSince = [&](int32_t partition) {
@@ -141,21 +152,27 @@ bool Groups::hasKeptOffsets(const std::string& id, const metadata::Image& image)
   return hasOffsetsToMove_ && groups_.contains(id) && std::ranges::any_of(groups_.at(id).offsets.topics(), isKept);
 }
 
+void Groups::addGroupsWithKeptOffsets(const TopicId& topic, std::vector<std::string>& ids) const {
+  for (const auto& [id, kept] : kept_)
+    if (kept.offsets.topics().contains(keptNameOf(topic))) ids.push_back(id);
+}
+
 bool Groups::awaitsRestoredOffsets(const std::string& id, const metadata::Image& image) const {
   if (!hasOffsetsToMove_) return false;
   const auto isDue = [&image](const auto& row) {
     return image.topic(row.second.id) != nullptr && mustMove(image, row.first, row.second.id);
   };
   if (kept_.contains(id) && std::ranges::any_of(kept_.at(id).offsets.topics(), isDue)) return true;
-  if (!groups_.contains(id)) return false;
-  const Group& group = groups_.at(id);
-  return std::ranges::any_of(group.offsets.topics(),
-                             [&](const auto& row) { return isDue(row) || isDoubtful(group, row.second.id); });
+  return groups_.contains(id) && std::ranges::any_of(groups_.at(id).offsets.topics(), isDue);
 }
 
-bool Groups::wouldReplaceKept(const CommittedOffsets& stored, const std::string& name, const TopicId& topic,
+// The shard that has checked the commit may know of a restore that this one has yet to see.
+bool Groups::wouldReplaceKept(const std::string& id, const std::string& name, const TopicId& topic,
                               const metadata::Image& image) const {
+  if (kept_.contains(id) && kept_.at(id).offsets.topics().contains(keptNameOf(topic))) return true;
   if (!hasOffsetsToMove_) return false;
+  if (restored_.contains(name) && !groups_.at(id).isEmpty()) return true;
+  const CommittedOffsets& stored = groups_.at(id).offsets;
   const auto found = stored.topics().find(name);
   return found != stored.topics().end() && found->second.id != topic && mustMove(image, name, found->second.id);
 }

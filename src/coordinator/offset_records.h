@@ -21,14 +21,15 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
   size_t bytes = 0, pending = 0, added = 0, replaced = 0;
   Group& group = findOrMake(asked.groupId);
   const CommittedOffsets& stored = group.offsets;
-  Error refused = namesakes_.hasDoubts() ? Error::coordinatorLoadInProgress : Error::none;
+  Error refused = Error::none;
   for (auto& topic : asked.topics) {
     auto& told = response.topics.emplace_back();
     told.name = topic.name;
     told.topicId = topic.topicId;
     if (!topic.partitions.empty() && !stored.topics().contains(topic.name))
       added += CommittedOffsets::topicBytes(topic.name);
-    if (wouldReplaceKept(stored, topic.name, topic.topicId, now.image)) refused = Error::coordinatorLoadInProgress;
+    if (wouldReplaceKept(asked.groupId, topic.name, topic.topicId, now.image))
+      refused = Error::coordinatorLoadInProgress;
     for (auto& partition : topic.partitions) {
       auto& outcome = told.partitions.emplace_back();
       outcome.partitionIndex = partition.partitionIndex;
@@ -68,7 +69,6 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
       }
     }
   }
-  if (refused == Error::none) group.lastCommit = now.instant;
   counters_.commits += effects.records.size();
   return response;
 }

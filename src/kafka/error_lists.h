@@ -22,7 +22,7 @@ inline constexpr ApiErrors kProduce =
         .with({unknownTopicId, invalidTopicException, invalidRequiredAcks, requestTimedOut, notEnoughReplicas,
                notEnoughReplicasAfterAppend, messageTooLarge, recordListTooLarge, invalidRecord, invalidTimestamp,
                unsupportedCompressionType, outOfOrderSequenceNumber, invalidProducerEpoch, invalidProducerIdMapping,
-               transactionalIdAuthorizationFailed, policyViolation})
+               transactionalIdAuthorizationFailed, policyViolation, unknownProducerId})
         .since(4, kafkaStorageError, notLeaderOrFollower)
         .since(11, transactionAbortable, invalidTxnState);
 // Java's consumer throws on a code that it does not expect here, even on a retriable one such as REQUEST_TIMED_OUT.

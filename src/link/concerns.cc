@@ -36,6 +36,11 @@ std::string commandOnTopic(std::string_view command, const std::string& topic) {
   return fmt::format("mq {} {}{}", command, topic.starts_with('-') ? "-- " : "", topic);
 }
 
+std::string lacksSourceRecords(const std::string& topic, OffsetRange offsets) {
+  return fmt::format("the source has the offsets {} to {}, which the copy has deleted; '{}' copies them", offsets.first,
+                     offsets.end - 1, commandOnTopic("link copy-anew", topic));
+}
+
 std::optional<Concern> concernOf(const std::string& name, const metadata::LinkedTopic& topic,
                                  const metadata::LinkState& links) {
   using enum admin::ConditionId;

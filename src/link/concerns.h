@@ -18,6 +18,7 @@ struct Concern {
 };
 
 std::string commandOnTopic(std::string_view command, const std::string& topic);
+std::string lacksSourceRecords(const std::string& topic, OffsetRange offsets);  // a clause, with the remedy
 
 std::optional<Concern> concernOf(const std::string& name, const metadata::LinkedTopic& topic,
                                  const metadata::LinkState& links);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/escape.h"
+#include "link/concerns.h"
 #include "link/returning_producer.h"
 #include "record/batch.h"
 
@@ -293,6 +294,7 @@ Co<void> PartitionCopy::takeFetched(FetchPosition asked, WallMs askedAt, const F
   }
   if (phase_ == Phase::waiting && Offset(fetched.highWatermark) >= end) co_return co_await beginOverlapCheck();
   if (phase_ == Phase::waiting || (phase_ == Phase::comparing && !checkOverlap(records))) co_return;
+  if (fetched.logStartOffset >= 0 && Offset(fetched.logStartOffset) < sourceStart_) hasSourceStartFallen_ = true;
   sourceStart_ = Offset(fetched.logStartOffset);
   if (!isFollowing() || Offset(fetched.highWatermark) <= end) co_return succeed();
 
@@ -577,6 +579,10 @@ PartitionStatus PartitionCopy::status() {
     status.problem = Problem::sourceError;
     status.detail = fmt::format("the source sends no records for the offsets [{}, {})", status.logEnd,
                                 status.sourceEnd.value_or(status.logEnd));
+  }
+  if (problem_ == Problem::none && isFollowing() && hasSourceStartFallen_ && sourceStart_ < status.logStart) {
+    status.problem = Problem::sourceError;
+    status.detail = lacksSourceRecords(name().topic, {sourceStart_, status.logStart});
   }
   if (const auto& offline = replica_->offlineReason();
       offline || progress_.uncommittedFor(shard_.now()) >= kCommitsWithin) {

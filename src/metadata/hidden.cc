@@ -28,8 +28,7 @@ HiddenRef hiddenOf(const HiddenRecord& record) {
                 .epoch = LeaderEpoch(record.epoch),
                 .removeBelow = Offset(record.removeBelow),
                 .removedBelow = Offset(record.removedBelow),
-                .removal = static_cast<HiddenRemoval>(record.removal),
-                .isQueue = record.isQueue};
+                .removal = static_cast<HiddenRemoval>(record.removal)};
   hidden.steps.reserve(record.steps.size());
   for (const HiddenRecord::Step& step : record.steps) {
     hidden.steps.push_back(
@@ -50,7 +49,6 @@ Record recordOf(const TopicIdPartition& id, const Hidden* hidden) {
   record.removeBelow = hidden->removeBelow.value();
   record.removedBelow = hidden->removedBelow.value();
   record.removal = std::to_underlying(hidden->removal);
-  record.isQueue = hidden->isQueue;
   for (const auto& [epoch, to] : hidden->epochs) record.epochs.insert(record.epochs.end(), {epoch.value(), to.value()});
   for (const HidingStep& step : hidden->steps)
     record.steps.push_back(

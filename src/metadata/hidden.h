@@ -13,6 +13,13 @@
 
 namespace mq::metadata {
 
+// The start of a partition with its hidden records. It converts to an Offset, but the start that clients see cannot
+// pass for it.
+struct StoredStart : Offset {
+  constexpr StoredStart() = default;
+  constexpr explicit StoredStart(Offset offset) : Offset(offset) {}
+};
+
 // The limits of a topic's retention. -1 is unlimited.
 struct Retention {
   int64_t ms = -1;
@@ -45,14 +52,17 @@ struct HidingStep {
   Cause cause = Cause::trim;
   friend bool operator==(const HidingStep&, const HidingStep&) = default;
 };
+inline constexpr size_t kTrimsKept = 16;  // in each partition. A further one removes the records of the oldest
 
-// Why Hidden::removeBelow was last raised.
+// Why Hidden::removeBelow was last raised. The numbers are stored.
 enum class HiddenRemoval : int8_t {
   none,
-  expired,
-  erased,   // by an operator
-  space,    // a broker needed the disk space
-  notKept,  // the partition is a queue, the topic is excluded, or the controller could not be reached
+  expired,     // the window has ended
+  erased,      // by an operator
+  space,       // a broker needed the disk space
+  notKept,     // the leader has removed them by itself
+  laterTrims,  // see kTrimsKept
+  retention,   // it would have deleted them anyway
 };
 
 // The leader that deleted had this leader epoch in its log. Logs are equal up to the end of an epoch that both have, so
@@ -80,7 +90,6 @@ struct Hidden {
   Offset removedBelow{0};  // the leader has reported that the in-sync replicas start here or later
   HiddenRemoval removal = HiddenRemoval::none;
   std::vector<HidingStep> steps = {};    // oldest first. Removed ones stay for a while, so a restore can name the loss
-  bool isQueue = false;                  // it is trimmed so often that its trims are not kept
   std::vector<HiddenEpoch> epochs = {};  // oldest first. They tell the hidden records from those of a diverged log
 
   bool isKept() const { return removeBelow < start; }
@@ -95,3 +104,6 @@ struct Hidden {
 using HiddenRef = std::shared_ptr<const Hidden>;
 
 }  // namespace mq::metadata
+
+template <>
+struct fmt::formatter<mq::metadata::StoredStart> : fmt::formatter<mq::Offset> {};

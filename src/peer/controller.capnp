@@ -30,7 +30,7 @@ struct Request {
     withdrawReplicas @16 :WithdrawReplicasRequest;
     announceSettings @17 :NodeSettings;
     alterTier @18 :AlterTierRequest;
-    restoreTopic @19 :RestoreTopicRequest;
+    restoreTopic @19 :RestoreFromStoreRequest;
     alterSecurity @20 :AlterSecurityRequest;
     previewElection @21 :ElectLeadersRequest;
     alterLink @22 :AlterLinkRequest;
@@ -379,7 +379,7 @@ struct AlterTierRequest {
     id @0 :Data;
   }
 }
-struct RestoreTopicRequest {
+struct RestoreFromStoreRequest {
   topic @0 :NewTopic;
   partitions @1 :List(Partition);
   nextProducerId @2 :Int64;
@@ -534,6 +534,7 @@ struct RestoreKeptTopicRequest {
   keepsAll @2 :Bool;
   acceptsLoss @3 :Bool;
   reports @4 :List(KeptReport);
+  replaces @5 :Bool;
 }
 
 struct EraseKeptTopicsRequest {

@@ -230,11 +230,11 @@ void members(Fields& field, AlterTierRequest& request) {
   field("claim", request.claim);
 }
 
-void members(Fields& field, RestoreTopicRequest::Partition& partition) {
+void members(Fields& field, RestoreFromStoreRequest::Partition& partition) {
   field("leaderEpoch", partition.leaderEpoch, {.min = 0});
   field("head", partition.head);
 }
-MQ_MEMBERS(RestoreTopicRequest, topic, partitions, nextProducerId, id)
+MQ_MEMBERS(RestoreFromStoreRequest, topic, partitions, nextProducerId, id)
 
 // --- hidden records
 
@@ -262,7 +262,7 @@ MQ_MEMBERS(storage::OpenTransaction, producer, first)
 MQ_MEMBERS(storage::KeptCopy, partition, start, end, highWatermark, lastEpoch, lastEpochStart, formerStart, formerEnd,
            wasOpen, isDamaged, transactions)
 MQ_MEMBERS(KeptReport, broker, brokerEpoch, copies)
-MQ_MEMBERS(RestoreKeptTopicRequest, id, name, keepsAll, acceptsLoss, reports)
+MQ_MEMBERS(RestoreKeptTopicRequest, id, name, keepsAll, acceptsLoss, reports, replaces)
 MQ_MEMBERS(EraseKeptTopicsRequest, topics)
 
 // --- links
@@ -378,7 +378,7 @@ void members(Fields& field, controller::Request& request) {
   field.choice<WithdrawReplicasRequest>("withdrawReplicas", request);
   field.choice<NodeSettings>("announceSettings", request);
   field.choice<AlterTierRequest>("alterTier", request);
-  field.choice<RestoreTopicRequest>("restoreTopic", request);
+  field.choice<RestoreFromStoreRequest>("restoreTopic", request);
   field.choice<AlterSecurityRequest>("alterSecurity", request);
   field.choice<AlterLinkRequest>("alterLink", request);
   field.choice<AlterHiddenRequest>("alterHidden", request);

@@ -78,7 +78,7 @@ struct Followed {
   segmentBase @17 :Int64 = -1;  # 0.8.0 and 0.9.0 do not send it
   hiddenEnd @18 :Int64;
   hiddenVersion @19 :Int64;
-  unreportedEnd @20 :Int64;
+  unreportedEnd @20 :Int64;  # only 0.10.0 uses it
 }
 
 struct FollowResponse {

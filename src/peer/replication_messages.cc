@@ -109,7 +109,6 @@ void write(schema::Followed::Builder into, const replica::Followed& followed) {
   into.setSegmentBase(followed.segmentBase.value());
   into.setHiddenEnd(followed.hiddenEnd.value());
   into.setHiddenVersion(followed.hiddenVersion);
-  into.setUnreportedEnd(followed.unreportedEnd.value());
   into.setDivergingEpoch(followed.diverging.epoch.value());
   into.setDivergingEnd(followed.diverging.end.value());
 }
@@ -138,7 +137,6 @@ std::vector<replica::Followed> read(schema::FollowResponse::Reader response) {
     followed.segmentBase = offsetAtLeast(-1, from.getSegmentBase());
     followed.hiddenEnd = offsetAtLeast(0, from.getHiddenEnd());
     followed.hiddenVersion = from.getHiddenVersion();
-    followed.unreportedEnd = offsetAtLeast(0, from.getUnreportedEnd());
     followed.diverging = {epochOf(from.getDivergingEpoch()), offsetAtLeast(-1, from.getDivergingEnd())};
     // Const is only the reader's view of the memory: a message that was received lies in an array of its own.
     followed.bytes = {const_cast<uint8_t*>(bytes.begin()), bytes.size()};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "controller/keeping.h"
 #include "replica/partition.h"
 #include "storage/committed_segments.h"
 #include "storage/erasure.h"
@@ -12,7 +13,6 @@ namespace {
 
 using HidingCause = metadata::HidingStep::Cause;
 
-constexpr Duration kQueueReportedEvery = std::chrono::hours(1);
 constexpr Duration kStoreCheckedWithin = 1s;
 
 // The share of `bytes` that the offsets `part` have among the offsets `whole`.
@@ -107,9 +107,8 @@ void HiddenRecords::setRecord(metadata::HiddenRef record, int64_t metadataOffset
   const Offset before = end(), committed = committedEnd();
   record_ = std::move(record);
   replica_.log_->setHiddenEnd(record_ ? record_->start : Offset(0));
-  const Offset unreported = replica_.log_->unreportedEnd();
   forgetReportedRemoval();
-  if (committedEnd() != committed || replica_.log_->unreportedEnd() != unreported) version_ = metadataOffset;
+  if (committedEnd() != committed) version_ = metadataOffset;
   if (expiry_ && end() >= expiry_->run.end) storage::noteDeletion(*replica_.log_, std::exchange(expiry_, {})->run);
   if (end() < before && replica_.storedStart() < before) storage::noteDeletion(*replica_.log_, std::nullopt);
   replica_.watcher_.startMoved(replica_);
@@ -128,19 +127,11 @@ void HiddenRecords::beginEpoch() {
   leadersEnd_ = removedBelow_ = Offset(0);
   leadersVersion_ = 0;
   expiry_.reset();
-  unreported_.reset();
-  if (!replica_.isLeader()) return;
-  if (const Offset end = replica_.log_->unreportedEnd(); end > Offset(0))
-    unreported_ = {{Offset(0), end}, HidingCause::trim};
-  forgetReportedRemoval();
+  if (!replica_.isLeader()) return unreported_.reset();
   if (mayHideByRetention() || unreported_ || cutEnd() > Offset(0)) replica_.watcher_.hides(replica_);
 }
 
 void HiddenRecords::followLeader(const Followed& news) {
-  // A leader that lacks the start has not heard of this replica's trim either.
-  storage::Log& log = *replica_.log_;
-  const Offset own = log.unreportedEnd();
-  log.setUnreportedEnd(std::max(news.unreportedEnd, news.logStart < std::min(own, log.start()) ? own : Offset(0)));
   if (news.hiddenEnd == leadersEnd_ && news.hiddenVersion == leadersVersion_) return;
   leadersEnd_ = news.hiddenEnd;
   leadersVersion_ = news.hiddenVersion;
@@ -161,14 +152,18 @@ uint64_t HiddenRecords::localBytes() const {
 
 HiddenStatus HiddenRecords::status() const {
   const metadata::TierHead& head = *replica_.tierHead();
-  const Offset stored = replica_.storedStart();
+  const metadata::StoredStart stored = replica_.storedStart();
+  const metadata::Retention removing = replica_.removingRetention();
   HiddenStatus status{
       .storedStart = stored,
       .visibleStart = replica_.logStart(),
       .retainedFrom = stored,
       .localBytes = localBytes(),
       .tieredBytes = bytesOfPart(static_cast<uint64_t>(head.bytes), {head.start, head.end}, {stored, end()}),
-      .hasUnreported = reportableEnd() > committedEnd() && !(record_ && record_->isQueue)};
+      .hasUnreported = reportableEnd() > Offset(0),
+      .hasRetention = replica_.settings_.cleanup.deletes && removing != metadata::Retention(),
+      .isRetentionLowered =
+          removing != controller::retentionOf(replica_.settings_) || !replica_.settings_.retentionPolicy.empty()};
   if (!leads() || !replica_.settings_.cleanup.deletes || stored >= status.visibleStart) return status;
   storage::Log& log = *replica_.log_;
   if (!replica_.settings_.retentionPolicy.empty()) {
@@ -207,9 +202,9 @@ bool HiddenRecords::eraseBelow(Offset below) {
 // A trim is the way to give up damaged records, so that one is real.
 bool HiddenRecords::keepsTrim(Offset before) const {
   const auto isGivenUp = [before](OffsetRange damage) { return damage.first < before; };
-  return before > replica_.storedStart() && replica_.settings_.cleanup.deletes &&
-         (record_ == nullptr || !record_->isQueue) && !isNearlyFull() && !isRecalling() && !replica_.isUnreadable() &&
-         std::ranges::none_of(replica_.damage(), isGivenUp) && replica_.watcher_.keptFor(replica_) > 0s;
+  return before > replica_.storedStart() && replica_.settings_.cleanup.deletes && !isNearlyFull() && !isRecalling() &&
+         !replica_.isUnreadable() && std::ranges::none_of(replica_.damage(), isGivenUp) &&
+         replica_.watcher_.keptFor(replica_) > 0s;
 }
 
 Co<Result<Offset>> HiddenRecords::trim(Offset before, Duration patience) {
@@ -252,16 +247,18 @@ Co<void> HiddenRecords::hideBelow(Offset before, uint64_t reign, Instant deadlin
     replica_.watcher_.hides(replica_);
     co_await answers_.wait().exclusiveJoin(shard_.after(deadline - shard_.now()));
   }
-  if (from < before && end() >= before)
-    storage::noteDeletion(*replica_.log_, storage::DeletionRun{.at = shard_.wallNow(), .first = from, .end = before});
+  if (from >= before || end() < before) co_return;
+  storage::Log& log = *replica_.log_;
+  storage::noteDeletion(log, storage::DeletionRun{.at = shard_.wallNow(), .first = from, .end = before});
+  // Later records get a segment of their own, so that an erasure can free this one. A queue would roll at each trim.
+  if (leads() && before >= log.end() && record_ && record_->steps.size() < metadata::kTrimsKept)
+    std::ignore = log.roll();  // the log reports a failure
 }
 
 void HiddenRecords::noteRemoval(OffsetRange offsets, HidingCause cause) {
   if (!leads() || replica_.watcher_.keptFor(replica_) == 0s) return;
   if (unreported_) offsets = {unreported_->offsets.first, std::max(offsets.end, unreported_->offsets.end)};
   unreported_ = {offsets, cause};
-  // The metadata already says that the trims of a queue are not kept.
-  if (record_ == nullptr || !record_->isQueue) replica_.log_->setUnreportedEnd(offsets.end);
   replica_.watcher_.hides(replica_);
 }
 
@@ -269,18 +266,14 @@ void HiddenRecords::noteRemoval(OffsetRange offsets, HidingCause cause) {
 Offset HiddenRecords::reportableEnd() const {
   if (!unreported_) return Offset(0);
   const auto [first, end] = unreported_->offsets;
-  const Offset gone = std::min(end, replica_.storedStart());
+  const Offset gone = std::min<Offset>(end, replica_.storedStart());
   const Offset reported = record_ ? std::min(record_->removeBelow, epochEnd()) : Offset(0);
   return gone > reported && (gone > first || gone == end) ? gone : Offset(0);
 }
 
-void HiddenRecords::forgetRemoval() {
-  unreported_.reset();
-  replica_.log_->setUnreportedEnd(Offset(0));
-}
-
 void HiddenRecords::forgetReportedRemoval() {
-  if (unreported_ && record_ && std::min(record_->removeBelow, epochEnd()) >= unreported_->offsets.end) forgetRemoval();
+  if (unreported_ && record_ && std::min(record_->removeBelow, epochEnd()) >= unreported_->offsets.end)
+    unreported_.reset();
 }
 
 // --- retention
@@ -377,7 +370,7 @@ Offset HiddenRecords::unkeptEnd() const {
 bool HiddenRecords::check(bool checksRetention) {
   if (replica_.isStopped() || !replica_.isLeader()) return false;
   forgetReportedRemoval();
-  if (unreported_ && replica_.watcher_.keptFor(replica_) == 0s) forgetRemoval();
+  if (unreported_ && replica_.watcher_.keptFor(replica_) == 0s) unreported_.reset();
   if (leads() && !replica_.isCutOff_) {
     if (const Offset goal = removalGoal(); goal > removedBelow_ && !isRemoving_)
       shard_.spawn(remove(goal, std::nullopt));
@@ -404,8 +397,7 @@ std::optional<HiddenRecords::Proposal> HiddenRecords::proposal() const {
                 .partitionEpoch = replica_.partitionEpoch(),
                 .epochEnd = epochEnd(),
                 .from = replica_.logStart()};
-  const bool isQueue = record_ != nullptr && record_->isQueue;
-  if (reportableEnd() > Offset(0) && (!isQueue || shard_.now() >= reportQueueAt_)) {
+  if (reportableEnd() > Offset(0)) {
     next.from = unreported_->offsets.first;
     next.to = reportableEnd();
     next.cause = unreported_->cause;
@@ -430,9 +422,7 @@ void HiddenRecords::answered(const Proposal& proposal, Error error) {
   if (!leads()) return;
   const bool isRefused = error == Error::policyViolation || error == Error::kafkaStorageError;
   if (proposal.isRemoved) {
-    if (error == Error::policyViolation) forgetRemoval();
-    if (error != Error::none) return;
-    reportQueueAt_ = shard_.now() + std::min(kQueueReportedEvery, replica_.watcher_.keptFor(replica_) / 4);
+    if (error == Error::policyViolation) unreported_.reset();
   } else if (proposal.cause == HidingCause::retention) {
     if (!expiry_ || expiry_->run.end != proposal.to || error == Error::requestTimedOut) return;
     const storage::DeletionRun run = std::exchange(expiry_, {})->run;

@@ -18,10 +18,13 @@ class Partition;
 struct Followed;
 
 struct HiddenStatus {
-  Offset storedStart, visibleStart;
+  metadata::StoredStart storedStart;
+  Offset visibleStart;
   Offset retainedFrom;  // of a leader: the present retention would delete the records below it again after a restore
   uint64_t localBytes = 0, tieredBytes = 0;  // of the hidden records; estimated where a segment also has others
   bool hasUnreported = false;  // of a leader: visible records were removed, and the metadata does not show that yet
+  bool hasRetention = false;   // it can remove records now
+  bool isRetentionLowered = false;  // the present one is shorter than that, or is a plugin's
 };
 
 // A local segment that has only hidden records.
@@ -56,8 +59,8 @@ class HiddenRecords {
   // within `patience`. Returns the offset below which they are removed, or 0.
   Co<Result<Offset>> trim(Offset before, Duration patience);
   void expire(const storage::DeletionRun& run);  // the present retention no longer covers these records
-  // These visible records are removed without being kept. The metadata is to say so, for a restore that misses them.
-  // Until then each replica stores the offset, and whichever leads reports it. So call this before the removal.
+  // These records are removed without being kept. The metadata is to say so, for a restore that misses them. Only this
+  // leader knows of it until then.
   void noteRemoval(OffsetRange offsets, metadata::HidingStep::Cause cause);
 
   // --- a follower's metadata may lag, so the leader tells it what is hidden, and awaits its echo
@@ -105,7 +108,6 @@ class HiddenRecords {
   bool keepsTrim(Offset before) const;
   Co<void> hideBelow(Offset before, uint64_t reign, Instant deadline);
   Offset reportableEnd() const;  // of what is removed and unreported; 0: nothing
-  void forgetRemoval();
   void forgetReportedRemoval();
   void applyRetention();
   Offset unkeptEnd() const;
@@ -129,7 +131,6 @@ class HiddenRecords {
   std::optional<Expiry> expiry_;
   bool isRetentionDue_ = false;
   std::optional<Removed> unreported_;
-  Instant reportQueueAt_;
   bool isRemoving_ = false;
   Offset removedBelow_{0};  // durably, by remove() in this leader epoch
 };

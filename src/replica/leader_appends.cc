@@ -59,7 +59,8 @@ void LeaderAppends::submit(AppendRef append) {
                      .startsAtSequenceZero = options.startsAtSequenceZero,
                      .awaitsDurability = append->acks != Acks::none,
                      .tolerates = isCoordinator ? storage::DiskShortage::severe : options.tolerates,
-                     .client = options.client};
+                     .client = options.client,
+                     .restoredEpoch = replica_.restoredEpoch_};
   append->shard_ = &shard_;
   append->partition_ = replica_.weak_from_this();
   append->reign_ = replica_.asLeader_.reign();

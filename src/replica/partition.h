@@ -188,9 +188,11 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   size_t inSyncNeeded() const { return config::inSyncNeeded(settings_, replicationFactor()); }
   const config::TopicSettings& settings() const { return settings_; }
   // What clients see, tier included. A restore can lower it.
-  Offset logStart() const { return log_ ? std::max(storedStart(), hidden_.end()) : Offset{-1}; }
+  Offset logStart() const { return log_ ? std::max<Offset>(storedStart(), hidden_.end()) : Offset{-1}; }
   // With the hidden records, for replication and tiered storage. It only rises.
-  Offset storedStart() const { return log_ ? tiered_.logStart(*log_) : Offset{-1}; }
+  metadata::StoredStart storedStart() const {
+    return metadata::StoredStart(log_ ? tiered_.logStart(*log_) : Offset{-1});
+  }
   Offset localStart() const { return log_ ? log_->start() : Offset{-1}; }  // of the log on this node
   Offset logEnd() const { return log_ ? log_->end() : Offset{-1}; }
   LeaderEpoch lastEpoch() const { return log_ ? log_->lastEpoch() : kNoLeaderEpoch; }  // of the last batch

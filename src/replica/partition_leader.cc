@@ -107,7 +107,6 @@ Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, boo
   news.compacted = log().compactionDone();
   news.hiddenEnd = replica_.hidden_.committedEnd();
   news.hiddenVersion = replica_.hidden_.version();
-  news.unreportedEnd = log().unreportedEnd();
   news.segmentBase = log().segmentBaseOf(place.from);
   if (place.from >= log().end() || (bytesMax == 0 && !firstBatchWhole)) return news;
   Result<storage::LogSlice> slice = log().read(place.from, bytesMax, log().end(), firstBatchWhole, disk);
@@ -271,7 +270,7 @@ std::optional<std::vector<NodeId>> LeaderRole::wantedInSync(
   auto isWelcome = [&](NodeId node, const Uuid& incarnation) {
     if (!mayEnter(node, incarnation) || followers_.isProposedAndLags(node, now, lagMax)) return false;
     if (!mayHaveMissedRecall(node)) return true;
-    const Offset start = std::max(replica_.storedStart(), replica_.tierHead()->end);
+    const Offset start = std::max<Offset>(replica_.storedStart(), replica_.tierHead()->end);
     return followers_.serves(node, std::min(start, wantedOfFollowers().end));
   };
   auto wanted = followers_.wanted(now, lagMax, wantedOfFollowers(), isWelcome);

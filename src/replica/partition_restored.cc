@@ -13,9 +13,8 @@ void Partition::abortTransactionsOfDeletion() {
   if (restoredEpoch_ == LeaderEpoch(0) || unservedToFollowers(kNoLeaderEpoch) != Error::none) return;
   if (asLink_.topic() && !asLink_.topic()->isWritable()) return;
   const std::vector<storage::EpochStart>& epochs = log_->epochs();
-  const auto restored = std::ranges::find_if(epochs, [this](const auto& each) { return each.epoch >= restoredEpoch_; });
-  if (restored == epochs.begin() && restored != epochs.end()) return;  // no record from before the deletion is left
-  const Offset restoredEnd = restored != epochs.end() ? restored->start : log_->end();
+  if (!epochs.empty() && epochs.front().epoch >= restoredEpoch_) return;  // no record from before the deletion is left
+  const Offset restoredEnd = storage::startFrom(epochs, restoredEpoch_).value_or(log_->end());
   const auto hasFailed = std::make_shared<bool>(false);
   for (const storage::ProducerView& producer : log_->producers()) {
     if (producer.transactionStart < Offset(0) || producer.transactionStart >= restoredEnd) continue;

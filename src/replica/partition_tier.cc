@@ -183,7 +183,7 @@ Co<Result<Offset>> Partition::deleteTieredRecords(Offset before) {
                       self_);
   }
   const std::shared_ptr<Partition> self = shared_from_this();
-  if (Result<void> moved = co_await tier_->moveStart(*this, std::max(before, storedStart())); !moved)
+  if (Result<void> moved = co_await tier_->moveStart(*this, std::max<Offset>(before, storedStart())); !moved)
     co_return moved.failure();
   if (stopped_) co_return *stopped_;
   co_return storedStart();

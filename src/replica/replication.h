@@ -86,7 +86,6 @@ struct Followed {
   Offset segmentBase{-1};              // of the leader's segment that has the bytes, or its end; -1: 0.9.0 or 0.8.0
   Offset hiddenEnd{0};                 // the leader's HiddenRecords::committedEnd()
   int64_t hiddenVersion = 0;
-  Offset unreportedEnd{0};  // its storage::Log::unreportedEnd()
 };
 
 struct FollowResponse {

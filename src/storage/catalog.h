@@ -37,8 +37,8 @@ class Catalog {
   // In the order of writing; the list comes last. A cleaner offset that is too high would hide records from compaction
   // after a truncation. A listed partition without its log start would show deleted records. A recovery point that
   // outlived its partition would make the next log of that name look damaged.
-  enum Column : uint8_t { cleaned, logStart, recoveryPoint, highWatermark, compactedEverywhere, unreported };
-  static constexpr size_t kColumns = 6;
+  enum Column : uint8_t { cleaned, logStart, recoveryPoint, highWatermark, compactedEverywhere };
+  static constexpr size_t kColumns = 6;  // the files of 0.10.0 may have a sixth one, which nothing reads
   using List = std::map<TopicPartition, TopicId>;
 
   // A directory with at least `journalFrom` partitions uses the journal.

@@ -306,7 +306,7 @@ void CleanJob::nextGroup() {
     const SegmentFacts& segment = plan_.segments[i];
     size += segment.size;
     const bool fits = size <= plan_.segmentBytesMax && segment.end - first.base <= INT32_MAX;
-    if (i > at_ && (!fits || segment.base >= plan_.replayedFrom)) break;
+    if (i > at_ && (!fits || segment.base >= plan_.replayedFrom || first.base < plan_.hiddenEnd)) break;
     group_.replaced.push_back(segment);
   }
   groupLeft_ = group_.replaced.size();

@@ -52,6 +52,7 @@ struct CleanPlan {
   bool keepsMarkers = false;                   // likewise
   bool isTail = false;                         // likewise
   Offset replayedFrom{INT64_MAX};              // likewise; the base of a segment, which keeps its bounds and snapshot
+  Offset hiddenEnd{0};                         // see joinsHidden()
 };
 
 struct CleanedSegment {
@@ -68,6 +69,11 @@ struct CleanedGroup {
   std::vector<Offset> outdatedSnapshots;  // producer snapshots that may exist, up to the last replaced segment
   std::optional<Offset> nextSnapshot;     // the first one after those
 };
+
+// A segment with hidden records is never joined with the next. Its file could then outlast their removal.
+inline bool joinsHidden(const CleanedGroup& group, Offset hiddenEnd) {
+  return group.replaced.size() > 1 && group.replaced.front().base < hiddenEnd;
+}
 
 class CleanJob {
  public:

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/erasure.h"
 #include "storage/kept_folder.h"
 #include "storage/log_directory.h"
 
@@ -86,7 +87,7 @@ struct MoveStatus {
 using LeaderSizes = std::map<TopicIdPartition, std::optional<uint64_t>>;
 using AskLeaders = std::function<kj::Promise<LeaderSizes>(std::vector<TopicIdPartition>)>;
 
-// A write or a move lacks this many bytes on the disk.
+// A write or a move lacks this many bytes on the disk, or kUnknownShortfall.
 struct Eviction {
   DiskIndex disk = 0;
   uint64_t bytes = 0;
@@ -136,6 +137,8 @@ class Disks {
   kj::Promise<void> discardKept(DiskIndex disk, TopicIdPartition id, Removal how = Removal::evicted,
                                 std::string topic = {});
   std::vector<TopicIdPartition> takeEvicted();  // also those that were never kept, for lack of space
+  // Empties the journals and awaits the deleted folders, for at most `patience`. Rejects if a disk cannot be read.
+  kj::Promise<std::vector<Leftover>> finishErasure(ErasedTopic topic, Duration patience);
   // Before any log opens: a topic that was restored under another name while the node was down gets its files.
   kj::Promise<void> keepRenamed(NameOf nameOf);
 

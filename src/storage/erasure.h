@@ -1,5 +1,8 @@
-// An erasure does not let the files of deleted records wait for a roll or for file.delete.delay.ms.
+// An erasure does not let deleted records wait for a roll, for file.delete.delay.ms or for the journal's next cleaning.
 #pragma once
+#include <map>
+#include <string>
+
 #include "base/types.h"
 
 namespace mq::storage {
@@ -9,5 +12,17 @@ class Log;
 // Returns true once the log starts at `below` or later, and has no file of a segment that ends there or before.
 // Call it until then.
 bool eraseBelow(Log& log, Offset below);
+
+struct ErasedTopic {
+  std::string name;
+  std::map<int32_t, Offset> ends;  // the live topic of that name has deleted its records below these, by partition
+};
+
+// A place on a disk that may still have erased records.
+struct Leftover {
+  enum class Kind : uint8_t { journal, deletedFolder, cutFile, quarantine };
+  Kind kind;
+  std::string path;
+};
 
 }  // namespace mq::storage

@@ -7,6 +7,11 @@
 
 namespace mq::storage {
 
+std::optional<Offset> startFrom(const std::vector<EpochStart>& entries, LeaderEpoch epoch) {
+  const auto found = std::ranges::lower_bound(entries, epoch, {}, &EpochStart::epoch);
+  return found != entries.end() ? std::optional(found->start) : std::nullopt;
+}
+
 LeaderEpoch epochAt(const std::vector<EpochStart>& entries, Offset offset) {
   auto behind = std::ranges::upper_bound(entries, offset, {}, &EpochStart::start);
   return behind == entries.begin() ? kNoLeaderEpoch : (behind - 1)->epoch;

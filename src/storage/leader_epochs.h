@@ -35,6 +35,8 @@ struct LastBatch {
 
 // The epoch that wrote the offset; -1 if it lies below the first entry.
 LeaderEpoch epochAt(const std::vector<EpochStart>& entries, Offset offset);
+// Where the records of this epoch and of later ones begin; nullopt if there are none.
+std::optional<Offset> startFrom(const std::vector<EpochStart>& entries, LeaderEpoch epoch);
 
 class LeaderEpochs {
  public:

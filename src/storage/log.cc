@@ -119,8 +119,6 @@ kj::Promise<Result<Offset>> Log::deleteRecordsTo(Offset offset) {
 void Log::limitRetention(RetentionOwner owner, RetentionLimits limits) { parts_->start.limitRetention(owner, limits); }
 void Log::setHiddenEnd(Offset end) { parts_->start.setHiddenEnd(end); }
 kj::Promise<void> Log::syncTo(Offset end) { return detached<void>(parts_->tasks, parts_->durability.syncTo(end)); }
-Offset Log::unreportedEnd() const { return parts_->start.unreportedEnd(); }
-void Log::setUnreportedEnd(Offset end) { parts_->start.setUnreportedEnd(end); }
 void Log::enforceRetention() { parts_->start.enforceRetention(); }
 RetentionRules Log::retentionRules() const { return parts_->start.retentionRules(); }
 kj::Promise<Result<void>> Log::truncateTo(Offset offset, Removed removed) {

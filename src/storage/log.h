@@ -76,8 +76,9 @@ struct AppendRequest {
   bool awaitsDurability = true;       // false: acks=0, so a kill of the process must not lose it once it is written
   DiskShortage tolerates = DiskShortage::none;
   Copy copy = Copy::none;
-  uint32_t client = 0;  // a hash of its application, which a new producer id counts for
-  Offset rollsAt{-1};   // replica: a segment that began below this offset takes nothing from it on; -1: it rolls by age
+  uint32_t client = 0;           // a hash of its application, which a new producer id counts for
+  LeaderEpoch restoredEpoch{0};  // the first one after the topic's last restore; 0: it was never deleted
+  Offset rollsAt{-1};  // replica: a segment that began below this offset takes nothing from it on; -1: it rolls by age
 };
 
 struct Appended {
@@ -326,10 +327,6 @@ class Log final {
   kj::Promise<Result<Offset>> deleteRecordsTo(Offset offset);
   // Clients have seen the records below this offset deleted already, so their removal frees the space at once.
   void setHiddenEnd(Offset end);
-  // A trim to this offset has kept nothing, and the cluster's metadata may not say so yet; 0: none. It is durable no
-  // later than the next start is.
-  Offset unreportedEnd() const;
-  void setUnreportedEnd(Offset end);
   // Cuts everything at or above `offset` (a follower whose log diverged). Appends called later wait for it.
   kj::Promise<Result<void>> truncateTo(Offset offset, Removed removed = Removed::discard);
   // Throws everything away and begins anew at `offset` (a follower that is wholly behind its leader's start).

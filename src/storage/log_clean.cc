@@ -139,6 +139,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   plan.expiresBelow = std::min(plan.expiresBelow, limit_.tombstonesFrom);
   plan.replayedFrom = log_.segments.holding(log_.offsets.highWatermark())->first;
   plan.longKept = limit_.longKept;
+  plan.hiddenEnd = log_.start.hiddenEnd();
   plan.startSegment = log_.segments.holding(log_.start.offset())->first;
   plan.startPosition = log_.repair.behindDamage(plan.startSegment, log_.start.offset());
   plan.gapsEnd = log_.segments.gapsEnd();
@@ -174,6 +175,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
 bool LogCleaning::isReplaceable(const CleanedGroup& group, const LogLock& clean) const {
   if (log_.unusable() || clean.isCancelled() || log_.derived.isDiskFull()) return false;
   if (isCancelled_ || !isCleanedLocally(log_.settings())) return false;
+  if (joinsHidden(group, log_.start.hiddenEnd())) return false;  // they were deleted during the clean
   auto at = log_.segments.find(group.replaced.front().base);
   for (const SegmentFacts& facts : group.replaced) {
     if (at == log_.segments.end() || std::next(at) == log_.segments.end()) return false;

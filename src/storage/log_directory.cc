@@ -50,15 +50,6 @@ kj::Promise<void> LogDirectory::State::storeCleaned(TopicPartition name, Offset 
   return stored();
 }
 
-// No line is left behind, because older releases do not know the column.
-void LogDirectory::State::noteUnreported(const TopicPartition& name, const TopicId& topic, Offset end) {
-  if (end > Offset(0))
-    catalog.set(Catalog::unreported, name, topic, end);
-  else
-    catalog.erase(Catalog::unreported, name, topic);
-  noteOffsets({});
-}
-
 kj::Promise<void> LogDirectory::State::storeOffsets(const std::vector<MovedOffsets>& moved) {
   for (const auto& [name, topic, offsets] : moved) {
     if (!catalog.isListed(name, topic)) continue;  // deleted meanwhile
@@ -224,11 +215,13 @@ uint32_t LogDirectory::dirtyPercentMax() const { return std::ranges::max(state_-
 
 const std::optional<std::string>& LogDirectory::offlineReason() const { return state_->offline; }
 
-DirectoryUsage LogDirectory::usage() const {
-  return {.totalBytes = state_->space.total,
-          .availableBytes = state_->space.available,
-          .reservedBytes = state_->space.reserved,
-          .inodePercent = state_->space.inodePercent};
+DirectoryUsage LogDirectory::usage() const { return state_->usage(); }
+
+DirectoryUsage LogDirectory::State::usage() const {
+  return {.totalBytes = space.total,
+          .availableBytes = space.available,
+          .reservedBytes = space.reserved,
+          .inodePercent = space.inodePercent};
 }
 
 DiskFigures LogDirectory::diskFigures() const { return state_->shard.scheduler().figures(); }

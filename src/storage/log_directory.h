@@ -11,7 +11,7 @@
 //   cleaner-offset-checkpoint         how far compacted logs are compacted; without it that begins anew
 //   high-watermark-checkpoint         by topic id; written with the durable marks
 //   compacted-everywhere-checkpoint   by topic id; see Log::compactedEverywhere()
-//   unreported-trim-checkpoint        by topic id; see Log::unreportedEnd()
+//   unreported-trim-checkpoint        only 0.10.0 adds lines to it; they go with their partitions
 //   offsets                           the six files above once more, with a checksum
 //   partitions.journal                recent changes to the eight files above (catalog.h)
 //   journal/                          recent appends of all logs, until their segments are synced (journal/journal.h)
@@ -34,6 +34,7 @@
 // Offline: after an I/O error other than lack of space nothing in the directory is trusted any more; every log on every
 // shard answers KAFKA_STORAGE_ERROR with the reason until the process is restarted.
 #pragma once
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -73,6 +74,19 @@ struct DirectoryUsage {
 };
 
 inline constexpr uint32_t kKeptInodePercentMax = 90;  // from here on, nothing is kept for a restore
+
+// As df counts.
+inline uint64_t onePercentOf(const DirectoryUsage& usage) {
+  return (usage.totalBytes - std::min(usage.totalBytes, usage.reservedBytes)) / 100;
+}
+
+// Such a disk keeps nothing for a restore. Also without a floor, kept bytes must go before a write fails.
+inline bool isNearlyFull(const DirectoryUsage& usage, uint64_t floorBytes) {
+  return usage.availableBytes < (floorBytes > 0 ? 2 * floorBytes : onePercentOf(usage)) ||
+         usage.inodePercent >= kKeptInodePercentMax;
+}
+
+inline constexpr uint64_t kUnknownShortfall = UINT64_MAX;  // of a write that has failed although the disk shows room
 
 struct JournalFigures {
   uint64_t fileBytes = 0;  // now

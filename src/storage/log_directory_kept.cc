@@ -23,6 +23,13 @@ uint64_t bytesInDirectory(FileSystem& files, const std::string& path) {
   return bytes;
 }
 
+size_t digestOfListing(FileSystem& files, const std::string& path) {
+  size_t digest = 0;
+  for (const DirectoryEntry& entry : files.list(path))
+    digest += std::hash<std::string>()(fmt::format("{} {} {}", entry.name, entry.size, entry.modified));
+  return digest;
+}
+
 KeptCopy unreadCopy(const KeptFolder& folder) {
   return {.partition = folder.id.partition,
           .start = folder.start,
@@ -61,10 +68,6 @@ void LogDirectory::State::findKept() {
     if (!folder || !entry.isDirectory) continue;
     kept[folder->id] = {.folder = *folder, .hasFiles = true, .bytes = bytesInDirectory(files, path(keptName(*folder)))};
   }
-}
-
-bool LogDirectory::State::isNearlyFull() const {
-  return space.available < 2 * floorBytes(space) || space.inodePercent >= kKeptInodePercentMax;
 }
 
 Co<std::shared_ptr<void>> LogDirectory::State::holdKept(TopicIdPartition id) {
@@ -219,18 +222,28 @@ Co<std::optional<KeptCopy>> LogDirectory::State::inspectKept(TopicIdPartition id
                              .mark = folder.mark,
                              .start = folder.start,
                              .now = shard.wallNow()};
-  entry.inspected = nullptr;
+  const auto digest = [&files = shard.files(), directory = path(keptName(folder))] {
+    return digestOfListing(files, directory);
+  };
   try {
+    // A slow disk may need several requests, so each goes on where the last has ended.
+    const size_t listing = co_await runRetrying(Pool::read, digest);
+    if (entry.found && entry.foundIn == listing) co_return entry.found;
+    entry.found.reset();
+    entry.inspected = nullptr;
     auto recover = [&files = shard.files(), directory = path(keptName(folder)), how] {
       return std::make_shared<const RecoveredLog>(recoverLog(files, directory, how));
     };
     const std::shared_ptr<const RecoveredLog> log = co_await runRetrying(Pool::background, std::move(recover));
     copy = recoveredCopy(folder, *log);
+    entry.foundIn = co_await runRetrying(Pool::read, digest);
+    if (!copy.isDamaged) entry.found = copy;
     if (spares && !copy.isDamaged) entry.inspected = log;
   } catch (const kj::Exception& reason) {
     if (causeOf(reason) == Cause::failedSync) fail("recovering " + path(keptName(folder)), reason);
     shard.log().warning("log-damaged", "{} cannot be read: {}", path(keptName(folder)), describe(reason));
     copy.isDamaged = true;
+    entry.inspected = nullptr;
   }
   if (spares) entry.sparedUntil = shard.now() + kSparedFor;
   co_return copy;

@@ -31,7 +31,6 @@ OpenTicket LogDirectory::State::listedTicket(const TopicPartition& name, const T
                   catalog.get(Catalog::compactedEverywhere, name, topic)},
       .start = catalog.get(Catalog::logStart, name, topic),
       .cleanedTo = catalog.get(Catalog::cleaned, name, topic),
-      .unreportedEnd = catalog.get(Catalog::unreported, name, topic),
       .replayed = replayed};
 }
 

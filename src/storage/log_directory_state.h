@@ -41,7 +41,6 @@ struct OpenTicket {
   StoredOffsets offsets;
   Offset start{0};
   Offset cleanedTo{0};
-  Offset unreportedEnd{0};
   ReplayedTail replayed;
   std::shared_ptr<const RecoveredLog> inspected = nullptr;  // a restore has just recovered the files
 };
@@ -84,7 +83,6 @@ struct LogDirectory::State {
   Co<Result<Offset>> trimDamaged(TopicPartition name, TopicId topic, Offset start);
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
-  void noteUnreported(const TopicPartition& name, const TopicId& topic, Offset end);
   kj::Promise<void> storeOffsets(const std::vector<MovedOffsets>& moved);
   void noteOffsets(const std::vector<MovedOffsets>& moved);  // as storeOffsets(), but nobody waits
   void goOffline(const std::string& reason);
@@ -102,8 +100,8 @@ struct LogDirectory::State {
   Co<void> close();
 
   // --- log_directory_kept.cc
-  void findKept();                                          // blocks
-  bool isNearlyFull() const;                                // below twice the floor, nothing is kept
+  void findKept();  // blocks
+  bool isNearlyFull() const { return storage::isNearlyFull(usage(), floorBytes(space)); }
   Co<std::shared_ptr<void>> holdKept(TopicIdPartition id);  // one operation at a time uses a folder
   // False: the directory is still in its place, or there is none.
   Co<bool> keep(std::string directory, TopicIdPartition id, std::optional<KeptFolder> ofOpenLog);
@@ -122,6 +120,7 @@ struct LogDirectory::State {
   OpenTicket listedTicket(const TopicPartition& name, const TopicId& topic, ReplayedTail replayed) const;
   void release(const TopicPartition& name);  // of `open`: who waits for the name goes on
   std::string path(std::string_view name) const { return options.path + "/" + std::string(name); }
+  DirectoryUsage usage() const;
   uint64_t floorBytes(const DiskSpace& space) const;
   uint64_t reserveBytes(const DiskSpace& space) const;
   kj::Promise<void> stored();  // resolves when every change made so far is on disk
@@ -199,6 +198,8 @@ struct LogDirectory::State {
     bool isLeaving = false;
     Instant sparedUntil = {};                                 // a restore counts on it, so it is not evicted
     std::shared_ptr<const RecoveredLog> inspected = nullptr;  // by that restore
+    std::optional<KeptCopy> found = {};                       // by the last inspection
+    size_t foundIn = 0;                                       // a digest of the folder's listing after it
     bool wasOpenInThisRun = false;  // so no failed sync has left pages in the cache that the disk lacks
   };
   std::map<TopicIdPartition, Kept> kept;
@@ -220,6 +221,7 @@ struct LogDirectory::State {
   std::map<TopicPartition, ReplayedTail> replayedTails;  // of logs that have not been opened yet
   bool watchesJournal = false;
   bool erasesJournal = false;
+  bool isCheckpointDue = false;  // an erasure waits for it
   kj::Own<kj::PromiseFulfiller<void>> journalWake;
   bool keepsJournal = false;  // a shard has stopped with entries that are in no synced segment
 

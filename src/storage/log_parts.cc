@@ -20,7 +20,7 @@ LogParts::LogParts(ShardLogs& logs, TopicPartition partition, TopicId id, config
       journal(*this, recovered),
       offsets(*this, recovered),
       derived(*this, recovered),
-      start(*this, recovered.start, recovered.unreportedEnd),
+      start(*this, recovered.start),
       reads(*this),
       cleaning(*this, recovered),
       repair(*this),

@@ -69,10 +69,6 @@ kj::Promise<Result<Offset>> LogStart::deleteRecordsTo(Offset offset) {
   return kj::mv(paf.promise);
 }
 
-void LogStart::setUnreportedEnd(Offset end) {
-  if (!log_.unusable() && std::exchange(unreportedEnd_, end) != end) log_.home->noteUnreported(log_, end);
-}
-
 // The new start is durable before any file goes: a start that a crash forgets would leave a hole where files are gone.
 void LogStart::advanceStart(Offset start, Answer answer) {
   MQ_CHECK(start > start_ && start <= log_.appender.end(), start, start_, log_.appender.end());

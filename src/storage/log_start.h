@@ -25,8 +25,7 @@ class LogStart {
     Offset end;
   };
 
-  LogStart(LogParts& log, Offset start, Offset unreportedEnd)
-      : log_(log), start_(start), storedStart_(start), unreportedEnd_(unreportedEnd) {}
+  LogStart(LogParts& log, Offset start) : log_(log), start_(start), storedStart_(start) {}
 
   Offset offset() const { return start_; }
   bool isStored() const { return storedStart_ >= start_; }
@@ -35,8 +34,7 @@ class LogStart {
   kj::Promise<Result<Offset>> deleteRecordsTo(Offset offset);
   void limitRetention(RetentionOwner owner, RetentionLimits limits) { limits_[static_cast<size_t>(owner)] = limits; }
   void setHiddenEnd(Offset end) { hiddenEnd_ = end; }
-  Offset unreportedEnd() const { return unreportedEnd_; }
-  void setUnreportedEnd(Offset end);
+  Offset hiddenEnd() const { return hiddenEnd_; }
   void enforceRetention();
   RetentionRules retentionRules() const;
   bool isStalled() const;
@@ -67,7 +65,6 @@ class LogStart {
   LogParts& log_;
   Offset start_;
   Offset storedStart_;  // what a crash would find
-  Offset unreportedEnd_;
   Offset hiddenEnd_{0};
   bool trimming_ = false;
   std::multimap<Offset, kj::Own<kj::PromiseFulfiller<void>>> unlinks_;  // by `first`; each can end its delay

@@ -69,6 +69,24 @@ Result<std::optional<Duplicate>> ProducerState::check(const ProducerBatch& batch
   return std::nullopt;
 }
 
+Result<std::optional<Duplicate>> ProducerState::checkAfterRestore(const ProducerBatch& batch, Failure refusal,
+                                                                  Offset deletedEnd) const {
+  const auto found = producers_.find(batch.producer);
+  if (found == producers_.end() || found->second.inTransaction()) return refusal;
+  const Producer& producer = found->second;
+  // A snapshot does not store the offset of a marker, so one that has begun the epoch may be of any age.
+  const bool endsWithMarker = producer.batchCount == 0 && producer.coordinatorEpoch >= 0;
+  if (endsWithMarker && batch.epoch + 1 == producer.epoch) {
+    return failure(Error::unknownProducerId, "epoch {} of producer {} has ended on this restored topic", batch.epoch,
+                   batch.producer);
+  }
+  const bool isFromBefore = endsWithMarker || (producer.batchCount > 0 && producer.lastOffset() < deletedEnd);
+  const int64_t skipped = (int64_t{batch.firstSequence} - producer.lastSequence() - 1) & INT32_MAX;
+  const bool isAhead = batch.epoch > producer.epoch || (batch.epoch == producer.epoch && skipped <= INT32_MAX / 2);
+  if (isFromBefore && isAhead) return std::nullopt;
+  return refusal;
+}
+
 Result<void> ProducerState::check(const ProducerMarker& marker) const {
   auto found = producers_.find(marker.producer);
   if (found == producers_.end()) return {};

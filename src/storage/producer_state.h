@@ -84,6 +84,11 @@ class ProducerState {
   // invalidProducerEpoch, outOfOrderSequenceNumber, invalidTxnState (plain batch inside an open transaction).
   // If nothing is known of the producer, any first sequence is accepted.
   Result<std::optional<Duplicate>> check(const ProducerBatch& batch) const;
+  // The verdict on a batch that check() has refused, in a log whose topic was deleted when it ended at `deletedEnd`.
+  // The producer may have gone on in a namesake, so one jump ahead is accepted. The epoch that the restore has fenced
+  // gets unknownProducerId, on which a client aborts its transaction and goes on.
+  Result<std::optional<Duplicate>> checkAfterRestore(const ProducerBatch& batch, Failure refusal,
+                                                     Offset deletedEnd) const;
   // May the marker be appended? Errors: invalidProducerEpoch, transactionCoordinatorFenced.
   Result<void> check(const ProducerMarker& marker) const;
 

@@ -81,8 +81,7 @@ struct RecoveredLog {
   Offset start{0};
   Offset end{0};
   Offset cleanedTo{0};  // everything below has been compacted once
-  Offset unreportedEnd{0};
-  Offset gapsEnd{0};  // what the file `compacted` says
+  Offset gapsEnd{0};    // what the file `compacted` says
   ScrubPosition scrub;
   std::vector<Checksums::OfSnapshot> snapshots;  // at which the next recovery may begin
   StoredOffsets stored;

@@ -190,7 +190,6 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
       }
     }
     recovered.cleanedTo = ticket.cleanedTo;
-    recovered.unreportedEnd = ticket.unreportedEnd;
     // What is appended from now on must not be taken for clean.
     if (ticket.cleanedTo > recovered.end && !recovered.damage) co_await storeCleaned(name, recovered.start);
     for (const std::string& note : recovered.notes) shard.log().warning("recovery", "{}", note);
@@ -321,12 +320,6 @@ kj::Promise<void> ShardLogs::storeCleaned(TopicPartition name, Offset cleanedTo)
   return shard.call(0, [&directory = directory_, name, cleanedTo] { return directory.storeCleaned(name, cleanedTo); });
 }
 
-void ShardLogs::noteUnreported(const LogParts& log, Offset end) {
-  shard.post(0, [&directory = directory_, name = log.name, topic = log.topic, end] {
-    directory.noteUnreported(name, topic, end);
-  });
-}
-
 void ShardLogs::tellDirty(uint32_t percent) {
   if (std::exchange(dirtyPercent_, percent) == percent) return;
   shard.post(0,
@@ -369,7 +362,12 @@ void ShardLogs::syncTouched(bool isUrgent) {
 void ShardLogs::refusedForSpace(uint64_t appends) {
   figures.refusedForSpace += appends;
   lastRefusal_ = shard.now();
-  if (isKeeping && shortage == DiskShortage::none) std::ignore = checkSpace(0);  // another program has filled the disk
+  if (!isKeeping || shortage != DiskShortage::none) return;
+  std::ignore = checkSpace(0);  // another program may have filled the disk
+  if (appends == 0) return;
+  shard.post(0, [&directory = directory_] {  // or a quota is used up, which no measurement shows
+    if (directory.evict) directory.tasks.add(directory.evict(kUnknownShortfall).ignoreResult());
+  });
 }
 
 bool ShardLogs::takeRoom(uint64_t bytes) {

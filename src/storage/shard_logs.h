@@ -80,7 +80,6 @@ class ShardLogs {
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
   kj::Promise<void> storeOffsets(LogParts& log);  // if it has any to store
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
-  void noteUnreported(const LogParts& log, Offset end);  // nobody waits, but it is durable before a later start is
   void markMoved();            // a durable mark has moved by a whole segment: it is stored soon
   void wrote(uint64_t bytes);  // marks are stored every so many, which bounds what a start after a crash has to read
   // An I/O error that is not lack of space: the directory goes offline, for all shards.

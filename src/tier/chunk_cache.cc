@@ -323,14 +323,27 @@ void ChunkCache::endAhead(Entry& entry) {
   std::erase(ahead_, &entry);
 }
 
-void ChunkCache::evict(Entry& entry) {
+void ChunkCache::evict(Entry& entry) { removeFile(forget(entry)); }
+
+std::string ChunkCache::forget(Entry& entry) {
   entry.waiters.wakeAll();
   endAhead(entry);
   charge(-static_cast<int64_t>(chargeOfChunk(entry.chunk)));
-  removeFile(std::move(entry.path));
+  std::string path = std::move(entry.path);
   uses_.erase(entry.use);
   showOldestUse();
   entries_.erase(ChunkId(entry.id));
+  return path;
+}
+
+kj::Promise<void> ChunkCache::clear() {
+  std::vector<std::string> paths;
+  while (!uses_.empty()) paths.push_back(forget(*uses_.front()));
+  serveQueue();
+  return shard_.run(Pool::read, [&files = shard_.files(), paths = std::move(paths)] {
+    for (const std::string& path : paths)
+      if (files.exists(path)) files.remove(path);
+  });
 }
 
 void ChunkCache::removeFile(std::string path) {

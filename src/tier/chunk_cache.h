@@ -39,6 +39,7 @@ class ChunkCache {
   void release(const ObjectEntry& object, const Chunk& chunk);  // a reader has reached its end
   void evicted(const ObjectEntry& object, const Chunk& chunk);  // from the page cache
   void discard(const ObjectEntry& object, const Chunk& chunk);  // its file is unusable
+  kj::Promise<void> clear();                                    // resolves when the files of all ready chunks are gone
 
  private:
   using ChunkId = std::pair<ObjectId, uint64_t>;  // with the position
@@ -81,6 +82,7 @@ class ChunkCache {
   Co<void> check(Entry& entry, FileRef file);
   void endAhead(Entry& entry);
   void evict(Entry& entry);
+  std::string forget(Entry& entry);  // returns the path of its file
   void removeFile(std::string path);
   void charge(int64_t bytes);
 

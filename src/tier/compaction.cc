@@ -145,7 +145,8 @@ class Compaction {
     pending_ = {sources_.front().object.offsets.first, sources_.front().object.offsets.first};
     uint64_t merged = 0;
     for (const auto& [object, chunks] : sources_) {
-      if (!passes_->output.empty() && merged + object.bytes > rules_.mergedBytesMax) {
+      const bool hasHidden = pending_.first < manifest_.hiddenEnd;  // their removal must free the object
+      if (!passes_->output.empty() && (hasHidden || merged + object.bytes > rules_.mergedBytesMax)) {
         if (Result<void> stored = co_await storePending(); !stored) co_return stored;
       }
       merged = (passes_->output.empty() ? 0 : merged) + object.bytes;

@@ -98,8 +98,8 @@ std::optional<Offset> dueForCompaction(const Manifest& manifest, const config::T
   return isLate || ratio >= settings.minCleanableDirtyRatio ? std::optional(end) : std::nullopt;
 }
 
-void dropBelow(Manifest& manifest, Offset start) {
-  manifest.start = std::max(manifest.start, start);
+void dropBelow(Manifest& manifest, metadata::StoredStart start) {
+  manifest.start = std::max<Offset>(manifest.start, start);
   std::erase_if(manifest.objects, [&](const ObjectEntry& object) { return object.offsets.end <= manifest.start; });
   const auto later = std::ranges::upper_bound(manifest.epochs, manifest.start, {}, &storage::EpochStart::start);
   if (later == manifest.epochs.begin()) return;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "config/topic_settings.h"
+#include "metadata/hidden.h"
 #include "storage/retention.h"
 #include "tier/formats.h"
 
@@ -38,6 +39,6 @@ storage::RetentionDecision decideTotalRetention(std::span<const ObjectEntry> obj
 std::optional<Offset> dueForCompaction(const Manifest& manifest, const config::TopicSettings& settings, WallMs now);
 
 // Moves the manifest's start, and drops the objects and epochs below it.
-void dropBelow(Manifest& manifest, Offset start);
+void dropBelow(Manifest& manifest, metadata::StoredStart start);
 
 }  // namespace mq::tier

@@ -106,7 +106,7 @@ Co<Result<void>> recallObject(StoreClient& store, replica::Partition& partition,
     log = partition.tieredLog();
     if (log == nullptr) co_return cannotRecallNow(partition);
   }
-  segment.start = std::max(segment.offsets.first, partition.storedStart());
+  segment.start = std::max<Offset>(segment.offsets.first, partition.storedStart());
   const Result<void> added = co_await log->prepend(std::move(segment));
   partition.localStartLowered();
   co_return added;

@@ -23,6 +23,7 @@ class TierReader final : public replica::RemoteReader {
   ~TierReader() noexcept(false) override;
 
   void setOptions(Options options);
+  kj::Promise<void> clearCache() { return chunks_.clear(); }
   // Why reads have failed within the last minute, for each partition that no read has succeeded on since.
   std::map<TopicPartition, std::string> problems() const;
 

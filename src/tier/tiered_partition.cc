@@ -211,8 +211,8 @@ std::vector<storage::SegmentInfo> TieredPartition::dueSegments() const {
   const Offset stable = std::min(partition_->storedLastStable(), log.durableEnd());
   std::vector<storage::SegmentInfo> segments = log.segments();
   if (log.isStalled() && stable < log.sealedEnd()) storage::endSegmentAt(segments, stable);
-  const Segments due = dueForUpload(segments, {std::max(head().end, partition_->storedStart()), stable}, settings(),
-                                    context_.wall.now());
+  const Segments due = dueForUpload(segments, {std::max<Offset>(head().end, partition_->storedStart()), stable},
+                                    settings(), context_.wall.now());
   return {due.begin(), due.end()};
 }
 
@@ -412,7 +412,8 @@ Co<Result<void>> TieredPartition::changeHead() {
   if (!changed) uploaded_.reset();  // the trim takes its sequence, so the sweep may free its objects
   if (changed && needsUpload()) changed = co_await context_.store.awaitPermit(&StoreAccess::write);
   if (changed && needsUpload())
-    co_await prepareToPin(*partition_->tieredLog(), dueSegments(), std::max(head().end, partition_->storedStart()));
+    co_await prepareToPin(*partition_->tieredLog(), dueSegments(),
+                          std::max<Offset>(head().end, partition_->storedStart()));
   if (changed && needsUpload() && hasManifest()) changed = co_await upload();
   co_return changed;
 }
@@ -464,7 +465,7 @@ Co<Result<void>> TieredPartition::upload() {
     uploaded_.reset();
     if (Result<void> admitted = admitAttempt(); !admitted) co_return admitted;
     Result<PinnedSegments> pinned =
-        pinSegments(*partition_->tieredLog(), dueSegments(), std::max(head().end, partition_->storedStart()));
+        pinSegments(*partition_->tieredLog(), dueSegments(), std::max<Offset>(head().end, partition_->storedStart()));
     if (!pinned) co_return pinned.failure();
     const size_t count = pinned->segments.size();
     if (count == 0) {
@@ -547,6 +548,7 @@ Co<Result<void>> TieredPartition::sweep() {
   if (std::exchange(adoptionProblem_, swept->adoption.problem).empty() && !adoptionProblem_.empty())
     shard_.log().warning("tier-failed", "{}: {}", partition_->name(), adoptionProblem_);
   sweptSequence_ = sequence;
+  isSweepComplete_ = swept->isComplete;
   sweepAt_ = saturatingAdd(shard_.now(), swept->isComplete
                                              ? durationOfMs(context_.settings.remoteSweepMs)
                                              : objectionTime(context_.settings) * (adoptionProblem_.empty() ? 1 : 6));
@@ -634,6 +636,12 @@ Co<Result<void>> TieredPartition::commitHead(metadata::TierHead next) {
 
 // --- status
 
+// Without a manifest, a first upload may be under way. With one, every later upload begins at its start or above.
+bool TieredPartition::hasRemovedBelow(Offset below) const {
+  return hasManifest() && (manifest_ ? manifest_->start >= below : !isWorking_) && sweptSequence_ == head().sequence &&
+         isSweepComplete_;
+}
+
 std::optional<Offset> TieredPartition::lostStart() const {
   return era_.isFirst() || !partition_->isLeader() ? replica::kNothingLost : lostStart_;
 }
@@ -654,7 +662,7 @@ PartitionStatus TieredPartition::status() const {
   const std::string ofStore = context_.store.access().problem;  // the broker reports it once for all partitions
   if (status.isLeader && settings().remoteStorage && !settings().remoteRecall && !settings().remoteCopyDisabled) {
     for (const storage::SegmentInfo& segment : partition_->segments())
-      if (!segment.isActive && segment.end > std::max(head().end, partition_->storedStart()))
+      if (!segment.isActive && segment.end > std::max<Offset>(head().end, partition_->storedStart()))
         status.lagBytes += segment.bytes;
   }
   // A job that waits for a slot, or whose request is still being repeated, has not failed yet.

@@ -43,6 +43,9 @@ class TieredPartition {
   // That of the head, or null. Fails if the log needs a seed that the store has lost.
   Result<ManifestRef> loadedManifest() const;
 
+  // For an erasure of the records below this offset, on the leader.
+  bool hasRemovedBelow(Offset below) const;  // the store has no object that ends there or before
+
   // What retention works with.
   bool hasManifest() const;                      // that of the head
   std::span<const ObjectEntry> objects() const;  // of the manifest that is loaded
@@ -106,6 +109,7 @@ class TieredPartition {
   ManifestRef manifest_;                // null: none, or not loaded
   bool isFolderChecked_ = false;        // no other cluster writes there
   int64_t sweptSequence_ = -1;          // no garbage is known up to this sequence
+  bool isSweepComplete_ = false;        // the last sweep has deleted all garbage that it found
   Instant sweepAt_;
   std::optional<Offset> lostStart_;
   std::set<Attempt> unproposed_;  // of the next sequence; the controller has never heard of them

@@ -33,7 +33,9 @@ bool cutNextPiece(CutSegment& cut, const PinnedSegments::Segment& segment, Objec
   const uint64_t end = slice.position + slice.length, until = std::min(cut.position + bytes, end);
   auto add = [&](const record::BatchView& batch, uint64_t position) {
     ObjectMeta& last = cut.objects.back().meta;
-    if (last.bytes() > 0 && last.bytes() + batch.sizeBytes() > sizes.object) {
+    const bool endsHidden =
+        last.bytes() > 0 && last.chunks.back().end <= segment.hiddenEnd && batch.nextOffset() > segment.hiddenEnd;
+    if (endsHidden || (last.bytes() > 0 && last.bytes() + batch.sizeBytes() > sizes.object)) {
       last.offsets.end = last.chunks.back().end;
       const OffsetRange rest{last.offsets.end, segment.offsets.end};
       cut.objects.push_back({{.offsets = rest, .chunks = {}, .aborted = {}}, position});
@@ -153,7 +155,8 @@ Co<Result<Manifest>> uploadSegments(StoreClient& store, replica::Partition& part
 
   Slots turns(kPutsAtOnce);
   std::vector<kj::Promise<Result<void>>> puts;
-  for (const PinnedSegments::Segment& segment : pinned.segments) {
+  for (PinnedSegments::Segment& segment : pinned.segments) {
+    segment.hiddenEnd = manifest.hiddenEnd;
     CutSegment cut = co_await cutIntoObjects(store.shard(), segment, sizes);
     if (!cut.problem.empty()) {
       partition.suspect(cut.validEnd);

@@ -19,6 +19,7 @@ struct PinnedSegments {
     WallMs ageFrom;
     storage::LogSlice slice;  // not checked yet
     storage::BatchRules rules;
+    Offset hiddenEnd{0};  // an object ends here, so that the removal of the hidden records frees it
   };
   std::vector<Segment> segments;
   std::vector<storage::AbortedTransaction> aborted;

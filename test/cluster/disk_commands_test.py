@@ -286,8 +286,8 @@ editor() { DIRS=$DIRS,/mnt/mq/2; }
 restart() { stop 1; start 1; mq cluster health --wait 60; }
 mount /dev/sda1 /mnt/mq/0; mount /dev/sdb1 /mnt/mq/1
 NODE=1 DIRS=/mnt/mq/0,/mnt/mq/1
-head -c 1024 /dev/zero >faults
-set_fault() { printf $1 | dd of=faults bs=1 seek=16 conv=notrunc; }
+head -c 1536 /dev/zero >faults
+set_fault() { printf $1 | dd of=faults bs=1 seek=24 conv=notrunc; }
 export MQ_CFG_DISK_RESERVE_BYTES=0 MQ_CFG_LOG_JOURNAL_BYTES=262144 DISK_PREFIX=/mnt/mq/ DISK_FAULTS=faults
 """
 

@@ -96,7 +96,7 @@ def test_a_move_between_disks_gets_the_space_of_hidden_records(kept_at):
         assert "needed their disk space" in refused_restore(node, emptied)
 
 
-def test_a_restore_names_a_trim_that_no_controller_saw_although_the_leader_crashed():
+def test_a_restore_stops_at_a_trim_that_no_controller_saw_although_the_leader_crashed():
     with Quorum(1, *settings(shards=1), brokers=1) as cluster:
         node = cluster[2]
         create_on(cluster, "t", 2)
@@ -108,7 +108,8 @@ def test_a_restore_names_a_trim_that_no_controller_saw_although_the_leader_crash
         cluster.start()
         wait_for_starts(node, "t", [50])
         trim(node, "t", 80)
-        assert "offsets 0 to 49 are gone" in refused_restore(node, "t")
+        assert [row["new_start"] for row in rows(node, "topic", "restore", "t", "--since", "-10m")] == [50]
+        assert offsets(node, "t") == list(range(50, 100))
 
 
 @pytest.mark.parametrize("ending", ["follows", "leads", "leads after a restore"])

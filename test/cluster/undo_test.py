@@ -1,7 +1,4 @@
 """Deleted topics and records: what clients see, what `mq topic restore` brings back, and what ends the keeping."""
-import concurrent.futures
-import contextlib
-import itertools
 import os
 import time
 
@@ -10,6 +7,7 @@ import pytest
 from support.api import api_cluster, api_node
 from support.api_users import api_of, cluster_with_users, login_of
 from support.disk_clusters import create_on, two_brokers
+from support.erasure import has_bytes
 from support.links import create_link, target_node, wait_copied
 from support.node import Node
 from support.previews import agree
@@ -73,17 +71,6 @@ def refusal(node, code, *words):
 
 def last_undo(node, topic, kind):
     return rows(node, "cluster", "events", "-t", topic, "--kind", kind)[-1]["undo"]
-
-
-def has_bytes(folder, wanted):
-    """The journal and the cache of tiered records have their own deadlines."""
-    for top, folders, names in os.walk(folder):
-        folders[:] = set(folders) - {"journal", "tier-cache"}
-        for name in names:
-            with contextlib.suppress(FileNotFoundError):
-                if name != "reserve" and wanted in folder.joinpath(top, name).read_bytes():
-                    return True
-    return False
 
 
 @pytest.mark.parametrize("is_tiered", [False, True])
@@ -180,6 +167,51 @@ def test_a_link_and_a_restore_from_the_store_get_no_hidden_record():
         with Node(*store.arguments) as node:
             restore_from_store(node, "t")
             assert starts(node, "t") == [55]
+
+
+def test_a_link_is_not_promoted_without_the_records_that_its_source_has_restored():
+    with Node(*FAST) as source, target_node(source) as target:
+        filled(source, "t")
+        create_link(target)
+        wait_copied(source, target, "t")
+        trim(source, "t", 90)
+        wait_copied(source, target, "t")
+        restore(source, "t", "--since", "-10m")
+        append(source, "t", COUNT, COUNT + 10)
+        assert eventually(lambda: "mq link copy-anew t" in target.mq("link", "status", "old", check=False).stdout, WITHIN)
+        for words in ("verify", "t"), ("promote", "t", "--unfenced", "--yes"):
+            result = target.mq("link", *words, check=False)
+            assert result.returncode != 0 and "offsets 0 to 89" in result.stdout + result.stderr, result
+        target.mq("link", "copy-anew", "t", "--yes")
+        wait_copied(source, target, "t")
+        target.mq("link", "promote", "t", "--unfenced", "--yes")
+        assert_reads(target, "t", end=COUNT + 10)
+
+
+def test_a_topic_returns_with_its_lowered_retention_and_the_records_that_this_hid():
+    with Node(*FAST) as node:
+        filled(node, "t")
+        node.mq("topic", "alter", "t", "-c", "retention.ms=1s")
+        wait_for_starts(node, "t", [COUNT])
+        described = node.mq("config", "list", "-t", "t").stdout
+        node.mq("topic", "delete", "t", "--yes")
+        assert "shorter than it was" in restore(node, "t").stderr and node.mq("config", "list", "-t", "t").stdout == described
+        time.sleep(1)
+        node.mq("topic", "alter", "t", "-c", "retention.ms=7d")
+        restore(node, "t", "--since", "-10m")
+        assert_reads(node, "t")
+
+
+def test_what_ordinary_retention_takes_is_not_missing():
+    with Node(*FAST) as node:
+        filled(node, "t", "retention.bytes=15000")
+        trim(node, "t", COUNT)
+        append(node, "t", COUNT, COUNT + 80)
+        assert eventually(lambda: not has_bytes(node.data, value(0), but="journal"), WITHIN)
+        assert "retention has meanwhile passed" in restore(node, "t", "--since", "-10m").stderr
+        [start] = starts(node, "t")
+        assert 0 < start < COUNT
+        assert_reads(node, "t", start, COUNT + 80)
 
 
 def test_restores_after_a_move_and_with_a_broker_down():
@@ -297,7 +329,7 @@ def test_an_erasure_is_final_and_a_restore_names_the_loss():
         node.mq("topic", "delete", "stored", "--yes")
         assert store.files("*.log") and rows(node, "topic", "list", "--deleted")[0]["tiered_bytes"] > 0
         node.mq("topic", "erase-deleted", "stored", "--yes")
-        assert eventually(lambda: not store.files("*.log"), WITHIN)
+        assert not store.files("*.log")
         refusal(node, NOT_FOUND, "topic", "restore", "stored")
         refusal(node, NOT_FOUND, "topic", "erase-deleted", "mistyped", "--yes")
 
@@ -324,7 +356,7 @@ def test_what_is_never_kept_and_what_expires():
         trim(node, "app-repartition", 55)
         assert last_undo(node, "app-repartition", "records-deleted") is None
         node.mq("topic", "delete", "app-repartition", "--yes")
-        assert kept(node) == [] and eventually(lambda: not has_bytes(node.data, value(0)), WITHIN)
+        assert kept(node) == [] and eventually(lambda: not has_bytes(node.data, value(0), but="journal"), WITHIN)
         refusal(node, NOTHING, "topic", "restore", "ordinary", "--since", "-10m")
 
         for topic in "trimmed", "deleted":
@@ -333,7 +365,7 @@ def test_what_is_never_kept_and_what_expires():
         node.mq("topic", "delete", "deleted", "--yes")
         assert "erase-deleted" in refusal(node, 1, "cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")
         node.mq("config", "set", "--all-brokers", "log.restore.window.ms=500")
-        assert eventually(lambda: kept(node) == [] and not has_bytes(node.data, value(0)), WITHIN)
+        assert eventually(lambda: kept(node) == [] and not has_bytes(node.data, value(0), but="journal"), WITHIN)
         assert node.mq("topic", "restore", "trimmed", "--since", "-10m", "--if-deleted", check=False).returncode in (NOTHING, CONFLICT)
         assert eventually(lambda: node.mq("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes", check=False).returncode == 0, WITHIN)
         assert "cluster.version" in node.mq("topic", "delete", "trimmed", "--dry-run").stderr
@@ -395,6 +427,9 @@ def test_thousands_of_deleted_topics_do_not_displace_an_old_one():
                 assert not any(row.errorCode for row in client.call("CreateTopics", 2, topics=topics, timeoutMs=30_000).topics)
                 assert not any(row.errorCode for row in client.call("DeleteTopics", 1, topicNames=names, timeoutMs=30_000).responses)
         assert eventually(lambda: sum(row["partitions"] for row in node.api.items("/deleted", limit=400)) <= 10_000, WITHIN)
+        assert rows(node, "cluster", "events", "--kind", "kept-evicted")
+        node.mq("topic", "create", "wide", "-p", "20")
+        assert "10000 deleted partitions" in node.mq("topic", "delete", "wide", "--dry-run").stderr
         restore(node, "old")
         assert_reads(node, "old")
 
@@ -410,50 +445,3 @@ def test_prompts_name_a_short_retention_a_shorter_window_and_older_namesakes():
         assert f"the oldest has the id {oldest}" in node.mq("explain", "topic", "t", check=False).stderr
         window = lambda value: node.mq("config", "set", "--all-brokers", f"log.restore.window.ms={value}", "--dry-run").stderr
         assert "erase all deleted" in window(0) and "more than 1 h" in window("1h") and "erase" not in window("48h")
-
-
-@pytest.mark.parametrize("topic, trims, is_tiered", [("queue", 105, False), ("queue", 105, True), ("app-repartition", 1, False)])
-def test_an_erasure_removes_the_files_of_trims_that_were_not_kept(topic, trims, is_tiered):
-    with DirectoryStore() as store, Node(*store.arguments) as node, Reader(node) as client:
-        node.mq("topic", "create", topic, "-c", "compression.type=producer", "-c", f"remote.storage.enable={str(is_tiered).lower()}")
-        for offset in range(trims):
-            send(node, topic, batch([b"a secret"], now_ms()))
-            assert client.delete_records(topic, 0, offset + 1)[0] == 0
-        node.mq("topic", "erase-deleted", topic, "--yes")
-        assert not has_bytes(node.data, b"a secret")
-
-
-def test_an_erasure_does_not_wait_for_later_trims():
-    with Node() as node, Reader(node) as client:
-        node.mq("topic", "create", "queue", "-p", "4")
-
-        def pass_through(offset):
-            for partition in range(4):
-                send(node, "queue", batch([b"a job"], now_ms()), partition)
-                assert client.delete_records("queue", partition, offset + 1)[0] == 0
-
-        for offset in range(105):
-            pass_through(offset)
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            erasure = pool.submit(node.mq, "topic", "erase-deleted", "queue", "--yes")
-            for offset in itertools.takewhile(lambda _: not erasure.done(), range(105, 100_000)):
-                pass_through(offset)
-            erasure.result()
-        assert len(list(node.data.glob("queue-0/*.log*"))) <= 3
-
-
-def test_an_erasure_ends_when_the_start_lies_in_a_gap_of_compaction():
-    with Node(*settings(log_cleaner_backoff_ms=200)) as node:
-        node.mq("topic", "create", "c", "-c", "compression.type=producer", "-c", "cleanup.policy=compact,delete",
-                "-c", "min.cleanable.dirty.ratio=0.01", "-c", "segment.bytes=1M")
-        large = "x" * 700_000
-        for key, text in [("a", large), *[("b", "old")] * 3, ("c", large), ("b", "new"), ("d", large)]:
-            node.mq("produce", "c", "-k", key, "-X", "enable.idempotence=false", input=text + "\n")
-
-        def offsets():
-            return node.mq("consume", "c", "-e", "-f", "%o").stdout
-
-        assert eventually(lambda: offsets() == "0456", WITHIN)
-        node.mq("topic", "trim", "c", "--before", "2", "--yes")
-        node.mq("topic", "erase-deleted", "c", "--yes")
-        assert offsets() == "456"

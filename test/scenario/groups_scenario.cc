@@ -4,10 +4,9 @@
 // clang-format off
 //   settings KEY=MS|N ...              initial-delay, session-min, session-max, retention, check, max-size, metadata-max,
 //                                      consumer-session, consumer-max-size, migration=both|none, writes=refused|accepted, batch-max,
-//                                      clustered=yes|no, memory=BYTES
+//                                      memory=BYTES
 //   topic NAME [PARTITIONS] | drop NAME | grow NAME PARTITIONS      in the image; made anew a topic has another id
 //   keep NAME | revive NAME | erase    deletes a topic and keeps it; restores or erases the first kept one
-//   confirm                            the controller answers a heartbeat
 //   join GROUP WHO [id=M] [instance=I] [session=MS] [rebalance=MS] [type=T] [v=N] [reason=R] PROTOCOL=DATA ...
 //                                      DATA @t,u or @t|t:0,1: a subscription of consumers, and what is owned
 //   sync GROUP WHO [id=M] [instance=I] [gen=N] [type=T] [protocol=P] [M=ASSIGNMENT ...]        ASSIGNMENT @t:0,1;u:2: one of consumers
@@ -306,7 +305,6 @@ class GroupsWorld {
     if (verb == "consumer") return describeConsumer(command.word(0));
     if (verb == "drop") return dropTopic(command.word(0));
     if (verb == "keep" || verb == "revive" || verb == "erase") return changeKeptTopic(command, verb);
-    if (verb == "confirm") return confirm();
     if (verb == "join") return join(command);
     if (verb == "sync") return sync(command);
     if (verb == "beat") return beat(command);
@@ -355,8 +353,6 @@ class GroupsWorld {
         settings_.upgrades = settings_.downgrades = value == "both";
       else if (name == "writes")
         canWrite_ = value == "accepted";
-      else if (name == "clustered")
-        settings_.isClustered = value == "yes";
       else if (name == "memory")
         settings_.memory->configure(numberOf(value));
       else if (name == "batch-max")
@@ -368,19 +364,12 @@ class GroupsWorld {
     }
   }
 
-  void change(metadata::Record record) {
-    std::vector<metadata::Record> records;
-    records.push_back(std::move(record));
+  void change(metadata::Record record) { change(std::vector{std::move(record)}); }
+  void change(const std::vector<metadata::Record>& records) {
     ++entry_;
     const auto [image, delta] = metadata::apply(image_, records, entry_, 1);
-    if (settings_.isClustered) groups_->followTopics(image_->offset(), *image, *delta);
+    groups_->noteRestores(*delta);
     image_ = image;
-    if (groups_->awaitsVerdicts()) groups_->sweepSoon(now());
-  }
-
-  void confirm() {
-    groups_->confirmMetadata({instant_, image_->epoch(), image_->offset(), image_->offset()}, *image_);
-    groups_->sweepSoon(now());
   }
 
   void addTopic(const Command& command);
@@ -828,8 +817,11 @@ void GroupsWorld::changeKeptTopic(const Command& command, std::string_view verb)
   if (verb == "keep") change(metadata::KeptTopicRecord{.topicId = topic->id});
   if (verb == "erase") change(metadata::RemoveTopicRecord{.topicId = topic->id});
   if (verb == "revive") {
-    change(metadata::TopicRecord{.topicId = topic->id, .name = command.word(0)});
-    grow(command.word(0), topic->partitionCount());
+    metadata::Partition restored;
+    restored.restoredEpoch = restored.leaderEpoch = LeaderEpoch(1);
+    metadata::PartitionsRecord partitions{.topicId = topic->id, .first = 0};
+    partitions.partitions.assign(topic->partitions.size(), metadata::recordOf(restored));
+    change({metadata::TopicRecord{.topicId = topic->id, .name = command.word(0)}, std::move(partitions)});
   }
   groups_->sweepSoon(now());
 }

@@ -24,6 +24,8 @@ typedef struct {
   int failing, hanging;  // sets of the three kinds of calls
   int syncMicroseconds;
   int microsecondsPerMegabyte;  // that a sync takes for what was written since the last one
+  int microsecondsPerReadKilobyte;
+  int foreignMegabytes;  // that statvfs shows as free besides the real ones, as under a quota
 } Fault;
 
 static const volatile Fault* faults;
@@ -97,6 +99,12 @@ int rename(const char* from, const char* to) { FORWARD(rename, diskOfPath(from),
 int unlink(const char* path) { FORWARD(unlink, diskOfPath(path), kWrite, path); }
 
 ssize_t pread64(int file, void* bytes, size_t size, off64_t at) {
+  const int slow = diskOfFile(file);
+  if (slow >= 0 && faults[slow].microsecondsPerReadKilobyte > 0) {
+    pthread_mutex_lock(&syncing[slow]);
+    usleep(size / 1000 * faults[slow].microsecondsPerReadKilobyte);
+    pthread_mutex_unlock(&syncing[slow]);
+  }
   FORWARD(pread64, diskOfFile(file), kOther, file, bytes, size, at);
 }
 ssize_t preadv64v2(int file, const struct iovec* parts, int count, off64_t at, int flags) {
@@ -107,8 +115,17 @@ ssize_t sendfile64(int to, int file, off64_t* at, size_t size) {
 }
 int stat64(const char* path, struct stat64* status) { FORWARD(stat64, diskOfPath(path), kOther, path, status); }
 int lstat64(const char* path, struct stat64* status) { FORWARD(lstat64, diskOfPath(path), kOther, path, status); }
-int statvfs64(const char* path, struct statvfs64* status) {
+static int realSpace(const char* path, struct statvfs64* status) {
   FORWARD(statvfs64, diskOfPath(path), kOther, path, status);
+}
+int statvfs64(const char* path, struct statvfs64* status) {
+  const int result = realSpace(path, status), disk = diskOfPath(path);
+  if (result != 0 || disk < 0) return result;
+  const long blocks = faults[disk].foreignMegabytes * (1000000 / status->f_frsize);
+  status->f_blocks += blocks;
+  status->f_bfree += blocks;
+  status->f_bavail += blocks;
+  return 0;
 }
 
 int open64(const char* path, int flags, ...) {

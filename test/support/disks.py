@@ -23,7 +23,7 @@ from support.quorum import Quorum
 from support.wire import eventually
 
 SYNCS, WRITES, ALL_CALLS = 1, 2, 7  # as in disk_faults.c
-FAULT = struct.Struct("4i")
+FAULT = struct.Struct("6i")
 DISKS_MAX = 64
 
 
@@ -77,12 +77,19 @@ class Disk:
         """Syncs run one at a time. Each takes the seconds, and the time of what was written before it."""
         self._set(0, 0, int(seconds * 1e6), int(1e6 / megabytes_per_second) if megabytes_per_second else 0)
 
+    def slow_reads(self, megabytes_per_second):
+        self._set(0, 0, 0, 0, reading=int(1000 / megabytes_per_second))
+
+    def use_quota(self):
+        """The disk looks far larger than it is."""
+        self._set(0, 0, 0, 0, foreign=100_000)
+
     def repair(self):
         self._set(0, 0, 0, 0)
 
-    def _set(self, *fault):
+    def _set(self, *fault, reading=0, foreign=0):
         with open(self.disks.faults, "r+b") as faults:
-            os.pwrite(faults.fileno(), FAULT.pack(*fault), self.index * FAULT.size)
+            os.pwrite(faults.fileno(), FAULT.pack(*fault, reading, foreign), self.index * FAULT.size)
 
 
 class Disks(list):

@@ -264,15 +264,15 @@ std::vector<Effect> effectsOfDeletion(std::string_view topic) {
 std::string RestoreWindow::toString() const {
   if (ms < 0) return "it is unknown whether that can be undone";
   if (ms > 0)
-    return fmt::format("'mq topic restore' can undo that for up to {}, while the disks have room",
-                       humanDuration(static_cast<uint64_t>(ms)));
+    return fmt::format("'mq topic restore' can undo that for up to {}, while the disks have room{}",
+                       humanDuration(static_cast<uint64_t>(ms)), caveat.empty() ? "" : "; but " + caveat);
   return "that cannot be undone" + (whyNone.empty() ? "" : ", because " + whyNone);
 }
 
 void addWayBack(const RestoreWindow& window, std::vector<Effect>& effects) {
   for (Effect& effect : effects)
     if (effect.kind == Effect::Kind::deletesRecords)
-      effect.text += "; " + (effect.isKept ? window : RestoreWindow()).toString();
+      effect.text += "; " + (effect.isKept ? RestoreWindow{window.ms, window.whyNone} : RestoreWindow()).toString();
 }
 
 std::vector<std::string> textsOf(const std::vector<Effect>& effects) {

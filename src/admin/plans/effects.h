@@ -30,6 +30,7 @@ struct Effect {
 struct RestoreWindow {
   int64_t ms = 0;            // -1: unknown
   std::string whyNone = {};  // a clause; empty if the broker cannot keep anything
+  std::string caveat = {};   // a clause: what else can end it sooner
 
   std::string toString() const;  // a clause too
 };

@@ -14,7 +14,7 @@ Finding keptFinding(const Kept& kept, WallMs now) {
   if (kept.isTopic) {
     finding.cause = "topic-restorable";
     finding.summary = fmt::format("An earlier topic {} was deleted {} ago, and can be restored.", kept.name, ago);
-    finding.evidence.emplace_back("Its name is in use, so add --as with another name.");
+    finding.evidence.emplace_back("Its name is in use, so add --replace, or --as with another name.");
   } else {
     finding.summary = fmt::format("Records in {} of {} were deleted {} ago, and can be restored.",
                                   counted(kept.partitions, "partition"), kept.name, ago);

@@ -6,6 +6,7 @@
 #include "api/broker_survey.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/kept_copies.h"
 #include "api/metadata_change.h"
 #include "api/replica_moves.h"
 #include "api/routes/tables.h"
@@ -142,6 +143,10 @@ Reply postResume(Call& call) { return changeDrained(call, false); }
 
 Co<Result<void>> removeBroker(Call& call, NodeId id) {
   Result<void> done = co_await admin::previewUnregistration(call.context, call.principal, id);
+  if (done) {
+    const LostCopies lost = co_await findLostCopies(call, {id});
+    done = lost.check();
+  }
   // The next broker with this id must not begin drained.
   if (done && call.context.image().configs(settingsOfBroker(id))->contains(kDrainedSetting))
     done = co_await setDrained(call, id, false);
@@ -172,6 +177,8 @@ Reply postDecommission(Call& call) {
   const Result<admin::Decommission>& plan = decided.first;
   if (!plan) co_return plan.failure();
   const bool isLast = plan->step == admin::Decommission::Step::unregister;
+  const LostCopies lost = co_await findLostCopies(call, {id});
+  if (plan->step != admin::Decommission::Step::move && !lost.refusal.empty()) co_return lost.check().failure();
   if (isLast) {
     if (const Result<void> done = co_await removeBroker(call, id); !done) co_return done.failure();
   } else {
@@ -179,11 +186,14 @@ Reply postDecommission(Call& call) {
     if (const Result<size_t> done = co_await starting; !done) co_return done.failure();
   }
   constexpr const char* kStates[] = {"moving", "empty", "removed"};  // by step
-  co_return Json{{"state", kStates[std::to_underlying(plan->step)]},
+  Json result = {{"state", kStates[std::to_underlying(plan->step)]},
                  {"summary", isLast ? Json() : decided.second},
                  {"replicas", plan->held.size()},
                  {"voter", plan->isVoter},
                  {"dry_run", call.isDryRun()}};
+  if (!lost.warnings.empty()) result["warnings"] = lost.warnings;
+  if (!lost.refusal.empty()) result["warnings"].push_back(lost.refusal);
+  co_return std::move(result);
 }
 
 // --- the table
@@ -240,6 +250,8 @@ constexpr Field kDecommissionResult[] = {
     field("replicas", integer(0), "The replicas that the broker still holds."),
     field("voter", boolean(), "Whether the node is a voter. Remove it from the voters before you stop it."),
     field("summary", kMoveSummaryResult.type.orNull(), "The reassignments that this request started."),
+    optional("warnings", listOf(text()),
+             "Present if the broker has copies of deleted topics. A last one stops the removal."),
     kDryRunResult,
 };
 

@@ -2,11 +2,14 @@
 #include "api/routes/deleted.h"
 
 #include <algorithm>
+#include <set>
 
 #include "admin/deleted_topics.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/erasure.h"
 #include "api/event_search.h"
+#include "api/kept_copies.h"
 #include "api/kept_survey.h"
 #include "api/list_cache.h"
 #include "api/previewed.h"
@@ -69,16 +72,35 @@ Reply getDeleted(Call& call) {
 
 Reply getRestoreWindow(Call& call) {
   admin::RestoreWindow window = restoreWindowOf(call.context, nullptr);
+  int64_t partitions = controller::keptPartitionCount(call.context.image());
   for (const Json& name : call.at("topic")) {
     const auto topic = describableTopic(call, name.get_ref<const std::string&>());
     if (!topic) co_return topic.failure();
-    admin::RestoreWindow own = restoreWindowOf(call.context, topic->get(), call.flag("trim"));
+    admin::RestoreWindow own = restoreWindowOf(call.context, topic->get());
+    partitions += (*topic)->partitionCount();
     if (own.ms < window.ms) window = std::move(own);
   }
   if (call.at("topic").empty())
     if (auto allowed = authorizeOnCluster(call, admin::Operation::describeConfigs); !allowed)
       co_return allowed.failure();
-  co_return Json{{"restorable_ms", window.ms}, {"reason", nullIfEmpty(window.whyNone)}};
+  Json result = {{"restorable_ms", window.ms}, {"reason", nullIfEmpty(window.whyNone)}};
+  if (call.flag("trim")) {
+    result["caveat"] = fmt::format("a partition keeps only its last {} trims", metadata::kTrimsKept);
+  } else if (partitions > controller::kKeptPartitionsMax) {
+    result["caveat"] = fmt::format("only {} deleted partitions are kept, so the youngest topics are erased at once",
+                                   controller::kKeptPartitionsMax);
+  }
+  co_return std::move(result);
+}
+
+// --- before brokers leave
+
+Reply getKeptCopies(Call& call) {
+  if (auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
+  std::set<NodeId> leaving;
+  for (const Json& id : call.at("broker")) leaving.insert(NodeId(id.get<int32_t>()));
+  const LostCopies lost = co_await findLostCopies(call, std::move(leaving));
+  co_return Json{{"warnings", lost.warnings}, {"refusal", nullIfEmpty(lost.refusal)}};
 }
 
 // --- erasing
@@ -97,6 +119,28 @@ Co<Result<void>> eraseHiddenRecords(Call& call, metadata::TopicRef topic) {
                                erased.errorCode());
   if (!erased) co_return erased.failure();
   co_return Result<void>();
+}
+
+// What no erasure reaches, and what therefore does not fail one.
+std::vector<std::string> copiesBeyondErasure(Call& call, const KeptSelection& selected) {
+  const metadata::Image& image = call.context.image();
+  std::vector<std::string> warnings;
+  if (selected.live &&
+      config::resolveTopic(call.context.settings().topicDefaults, *image.topicConfigs(selected.live->name))
+          .cleanup.compacts) {
+    warnings.push_back(fmt::format(
+        "{} is compacted, so the earlier values of a key stay after its tombstone until compaction removes them. "
+        "max.compaction.lag.ms limits that time.",
+        selected.live->name));
+  }
+  std::set<NodeId> departed;
+  for (const Kept& kept : selected.topics)
+    for (const metadata::PartitionRef& partition : image.keptTopic(kept.id)->topic->partitions)
+      for (const NodeId node : partition->replicas)
+        if (image.broker(node) == nullptr) departed.insert(node);
+  for (const NodeId node : departed)
+    warnings.push_back(fmt::format("Broker {} has left the cluster, and its disks may still have a copy.", node));
+  return warnings;
 }
 
 Reply deleteKept(Call& call) {
@@ -120,6 +164,7 @@ Reply deleteKept(Call& call) {
   if (records) result["items"].push_back(keptRow(*records));
   if (auto same = checkSeen(call, jsonText(result["items"]), "What is kept has changed", result); !same)
     co_return same.failure();
+  if (const auto warnings = copiesBeyondErasure(call, *selected); !warnings.empty()) result["warnings"] = warnings;
   if (call.isDryRun()) co_return std::move(result);
 
   Result<void> done;
@@ -128,7 +173,7 @@ Reply deleteKept(Call& call) {
   if (done && live && (records || image->formerRetention(live->id) != nullptr))
     done = co_await eraseHiddenRecords(call, live);
   if (done && image->level(metadata::kClusterVersion) >= metadata::kClusterVersionRestore)
-    done = co_await awaitErasure(call, live);
+    done = co_await awaitErasure(call, call.text("topic"), live);
   if (!done) co_return done.failure();
   co_return std::move(result);
 }
@@ -155,12 +200,22 @@ constexpr Field kKeptListResult[] = {
 
 constexpr Field kRestoreWindowArguments[] = {
     optional("topic", listOf(text(1, 249)), "The topics. Without any, those that use the brokers' defaults.", "[]"),
-    optional("trim", boolean(), "Whether the deletion is a trim, which is final in a queue.", "false")};
-constexpr Field kRestoreWindowResult[] = {kRestorableResult, field("reason", text().orNull(), "Why it cannot.")};
+    optional("trim", boolean(), "Whether records are trimmed. Otherwise the topics are deleted.", "false")};
+constexpr Field kRestoreWindowResult[] = {
+    kRestorableResult, field("reason", text().orNull(), "Why it cannot."),
+    optional("caveat", text(), "What can end that time sooner, besides a lack of space.")};
+
+constexpr Field kKeptCopiesArguments[] = {
+    optional("broker", listOf(integer(0, INT32_MAX)), "The node ids of the brokers that are to leave.", "[]")};
+constexpr Field kKeptCopiesResult[] = {
+    field("warnings", listOf(text()), "The deleted topics that would lose a copy, and keep another."),
+    field("refusal", text().orNull(), "The deleted topics that would lose the last copy of a partition.")};
 
 constexpr Field kEraseArguments[] = {kTopicArgument, kKeptIdArgument, kSeenArgument, kDryRunArgument};
-constexpr Field kEraseResult[] = {field("items", listOf(object("Erased", kErasedRow)), "What was kept until now."),
-                                  kSeenResult, kDryRunResult};
+constexpr Field kEraseResult[] = {
+    field("items", listOf(object("Erased", kErasedRow)), "What was kept until now."),
+    optional("warnings", listOf(text()), "Present if copies may remain that no erasure reaches, apart from backups."),
+    kSeenResult, kDryRunResult};
 
 constexpr Route kDeletedRoutes[] = {
     {.name = "deleted.list",
@@ -179,6 +234,14 @@ constexpr Route kDeletedRoutes[] = {
      .result = kRestoreWindowResult,
      .isOnKafkaPort = true,
      .handle = getRestoreWindow},
+    {.name = "deleted.copies",
+     .path = "/kept-copies",
+     .summary = "Show which deleted topics would lose copies if brokers left the cluster.",
+     .needs = "Describe on the cluster; Alter for the names of the topics",
+     .arguments = kKeptCopiesArguments,
+     .result = kKeptCopiesResult,
+     .isOnKafkaPort = true,
+     .handle = getKeptCopies},
     {.name = "deleted.erase",
      .method = Method::remove,
      .path = "/deleted/{topic}",
@@ -186,6 +249,7 @@ constexpr Route kDeletedRoutes[] = {
      .needs = "Alter on the cluster",
      .arguments = kEraseArguments,
      .result = kEraseResult,
+     .awaitsTransfers = true,
      .isOnKafkaPort = true,
      .handle = deleteKept},
 };

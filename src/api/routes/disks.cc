@@ -8,6 +8,7 @@
 #include "api/body_access.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/kept_copies.h"
 #include "api/kept_survey.h"
 #include "api/list_cache.h"
 #include "api/metadata_change.h"
@@ -244,6 +245,8 @@ Reply postDiskDrain(Call& call) {
   if (call.has("previewed") && !std::ranges::all_of(*trial, isShown))
     co_return changedSincePreview("The disk has taken more replicas");
   const auto disk = before->find(call.text("path"));
+  const LostCopies lost = co_await findLostCopies(call, {call.context.node()}, disk->path);
+  if (const Result<void> spare = lost.check(); !spare) co_return spare.failure();
   std::optional<config::Alteration> cordon;
   if (!disk->isCordoned) cordon = cordonChange(config::AlterOp::append, disk->path);
   if (const Result<void> set = co_await changeDiskSettings(call, cordon); !set) co_return set.failure();
@@ -253,7 +256,9 @@ Reply postDiskDrain(Call& call) {
   if (!plan) co_return plan.failure();
   for (admin::DiskMove& move : *plan)
     if (isShown(move)) move.to = shown.at(move.replica.id);
-  co_return co_await requestDiskMoves(call, layout, *plan);
+  Result<Json> result = co_await requestDiskMoves(call, layout, *plan);
+  if (result && !lost.warnings.empty()) (*result)["warnings"] = lost.warnings;
+  co_return result;
 }
 
 Reply postDiskBalance(Call& call) {
@@ -385,6 +390,7 @@ constexpr Field kDiskMoveRow[] = {
     field("refusal", text().orNull(), "Why the broker refused this move.")};
 constexpr Field kDiskMovesResult[] = {
     field("moves", listOf(object("DiskMove", kDiskMoveRow)), "The moves of this request. They run after the response."),
+    optional("warnings", listOf(text()), "Present if a drained disk has copies of deleted topics, which do not move."),
     kDryRunResult};
 constexpr Field kPreviewedDiskMove[] = {kTopicArgument, kPartitionArgument, kDiskPath,
                                         field("to", text(0, 4096), "The path of the target.")};

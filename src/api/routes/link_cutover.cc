@@ -42,6 +42,7 @@ inline constexpr auto kMembers<CutoverStatus> = std::array{
     member<&CutoverStatus::contactAgeMs>("contact_age_ms"),
     member<&CutoverStatus::detail>("detail"),
     member<&CutoverStatus::openTransactions>("open_transactions"),
+    member<&CutoverStatus::logStart>("log_start"),
 };
 template <>
 inline constexpr auto kMembers<JobRequest> = std::array{
@@ -153,6 +154,7 @@ Reply answerCutoverStatus(Call& call) {
     led.push_back({status.name, status.leaderEpoch, status.highWatermark, status.logEnd,
                    status.sourceEnd.value_or(Offset(-1)), status.lagTime.value_or(-1ms) / 1ms,
                    status.sinceContact.value_or(-1ms) / 1ms, status.detail});
+    led.back().logStart = status.logStart;
     for (const link::OpenTransaction& open : status.openTransactions)
       led.back().openTransactions.push_back({open.producer, open.first});
   }

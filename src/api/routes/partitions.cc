@@ -274,7 +274,7 @@ Reply postTrim(Call& call) {
     answer->at("start").get_to(plan->partitions.at(index).after);
   }
   Json result = {{"records", plan->records}, {"dry_run", call.isDryRun()}};
-  result["restorable_ms"] = plan->isDamaged ? 0 : restoreWindowOf(call.context, topic->get(), /*isTrim=*/true).ms;
+  result["restorable_ms"] = plan->isDamaged ? 0 : restoreWindowOf(call.context, topic->get()).ms;
   for (const auto& [index, starts] : plan->partitions)
     result["partitions"].push_back({{"partition", index}, {"old_start", starts.before}, {"new_start", starts.after}});
   co_return std::move(result);

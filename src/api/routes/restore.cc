@@ -35,11 +35,16 @@ struct RestoredRow {
   std::optional<Offset> oldStart = std::nullopt, newStart = std::nullopt, end = std::nullopt;
   std::string missing = {};
   std::vector<int64_t> abortedProducers = {};
+  std::optional<OffsetRange> expired = std::nullopt;  // retention has deleted these, as it would have anyway
 
   bool moves() const { return newStart < oldStart; }
   void addMissing(const std::string& text) { missing += missing.empty() || text.empty() ? text : "; " + text; }
 };
 using RestoredRows = std::vector<RestoredRow>;
+
+bool needsDeletedTopic(const Call& call) {
+  return call.has("as") || call.flag("keep_all") || call.flag("replace") || call.flag("whole_topic");
+}
 
 bool lacksRecords(const RestoredRow& row) { return !row.missing.empty(); }
 
@@ -73,16 +78,15 @@ Result<void> checkRestoreSeen(const Call& call, Json& result) {
 
 // --- the records of a live topic
 
-std::string_view whyRemoved(const metadata::Hidden& hidden, Offset available) {
-  if (hidden.isQueue) return "the partition is trimmed so often that it counts as a queue";
-  switch (hidden.removeBelow < available ? metadata::HiddenRemoval::expired : hidden.removal) {
-    case metadata::HiddenRemoval::expired: return "the restore window or the former retention has ended for them";
+std::string whyRemoved(metadata::HiddenRemoval removal) {
+  switch (removal) {
+    case metadata::HiddenRemoval::expired: return "the restore window has ended for them";
     case metadata::HiddenRemoval::erased: return "they were erased";
     case metadata::HiddenRemoval::space: return "a broker needed their disk space";
-    case metadata::HiddenRemoval::none:
-    case metadata::HiddenRemoval::notKept: break;
+    case metadata::HiddenRemoval::laterTrims:
+      return fmt::format("a partition keeps only its last {} trims", metadata::kTrimsKept);
+    default: return "they were not kept";
   }
-  return "they were not kept";
 }
 
 RestoredRow plannedRow(const metadata::Image& image, const TopicIdPartition& id, WallMs since,
@@ -90,29 +94,37 @@ RestoredRow plannedRow(const metadata::Image& image, const TopicIdPartition& id,
   const int32_t index = id.partition;
   const metadata::Hidden* hidden = image.hidden(id).get();
   if (!starts) return {.partition = index, .missing = "no leader reported its records: " + messageOf(starts.failure())};
-  const controller::RecordsRestore plan =
-      controller::planRestore(hidden, since, starts->stored, starts->visible, starts->retained);
+  const controller::RecordsRestore plan = controller::planRecordsRestore(
+      hidden, since, metadata::StoredStart(starts->stored), starts->visible, starts->retained);
   std::vector<std::string> losses;
-  if (starts->hasUnreported)
+  OffsetRange expired{plan.wanted, plan.start};
+  if (starts->hasUnreported && (plan.wanted < plan.available || starts->stored == starts->visible)) {
     losses.push_back(fmt::format("records below offset {} are gone, because they were not kept", starts->stored));
-  else if (plan.wanted < plan.available)
+    expired.first = plan.available;
+  } else if (plan.wanted < plan.available &&
+             (plan.removal != metadata::HiddenRemoval::retention || !starts->hasRetention.value_or(false))) {
     losses.push_back(fmt::format("the offsets {} to {} are gone, because {}", plan.wanted, plan.available - 1,
-                                 whyRemoved(*hidden, plan.available)));
+                                 whyRemoved(plan.removal)));
+    expired.first = plan.available;
+  }
   if (hidden != nullptr) {
     const std::vector<metadata::CutHidden>& cuts = image.partition(id)->cutHidden;
     const auto isLost = [&](const auto& cut) { return controller::isCutFromRestore(*hidden, cut, plan.wanted); };
     if (const auto cut = std::ranges::find_if(cuts, isLost); cut != cuts.end())
       losses.push_back(fmt::format("an unclean election has cut off the deleted records from offset {} on", cut->from));
   }
-  if (plan.available < plan.start)
+  if (plan.available < plan.start && starts->isRetentionLowered.value_or(true)) {
+    expired.end = plan.available;
     losses.push_back(
         fmt::format("the topic's settings would delete the offsets {} to {} again, so raise its retention "
                     "or unset its retention.policy first",
                     plan.available, plan.start - 1));
+  }
   return {.partition = index,
           .oldStart = starts->visible,
           .newStart = plan.start,
-          .missing = fmt::to_string(fmt::join(losses, "; "))};
+          .missing = fmt::to_string(fmt::join(losses, "; ")),
+          .expired = expired.first < expired.end ? std::optional(expired) : std::nullopt};
 }
 
 // The leaders trust the heads. It erases the rows that it has checked from `unchecked`.
@@ -144,8 +156,8 @@ Co<void> checkHiddenObjects(Call& call, metadata::ImageRef image, TopicId topic,
 
 // Of the partitions whose start has moved since that time, or may have. Only its leader knows whether the metadata has
 // all trims of a partition. So the metadata is read after the leaders have answered.
-Co<Result<RestoredRows>> planRecordsRestore(Call& call, metadata::TopicRef topic, WallMs since) {
-  if (restoreWindowOf(call.context, topic.get(), /*isTrim=*/true).ms == 0 && call.context.image().allHidden().empty())
+Co<Result<RestoredRows>> surveyRecords(Call& call, metadata::TopicRef topic, WallMs since) {
+  if (restoreWindowOf(call.context, topic.get()).ms == 0 && call.context.image().allHidden().empty())
     co_return RestoredRows();
   std::vector<int32_t> indexes(static_cast<size_t>(topic->partitionCount()));
   std::iota(indexes.begin(), indexes.end(), 0);
@@ -155,7 +167,7 @@ Co<Result<RestoredRows>> planRecordsRestore(Call& call, metadata::TopicRef topic
   RestoredRows rows;
   for (const int32_t index : indexes) {
     RestoredRow row = plannedRow(*image, {topic->id, index}, since, starts[index]);
-    if (row.moves() || lacksRecords(row)) rows.push_back(std::move(row));
+    if (row.moves() || lacksRecords(row) || row.expired) rows.push_back(std::move(row));
   }
   co_await checkHiddenObjects(call, image, topic->id, rows);
   co_return std::move(rows);
@@ -173,24 +185,40 @@ std::string lossesText(const metadata::Topic& topic, const RestoredRows& rows) {
   return fmt::to_string(fmt::join(losses, " "));
 }
 
+std::string expiredText(const RestoredRows& rows) {
+  std::vector<std::string> ranges;
+  for (const RestoredRow& row : rows)
+    if (row.expired)
+      ranges.push_back(
+          fmt::format("{} to {} of partition {}", row.expired->first, row.expired->end - 1, row.partition));
+  if (ranges.empty()) return "";
+  return fmt::format("The topic's retention has meanwhile passed the offsets {}.", monitor::someOf(std::move(ranges)));
+}
+
 // Why the metadata may not know of a deletion since that time. Empty: it would.
 std::string whyDeletionsAreUnknown(Call& call, const metadata::Topic& topic, WallMs since) {
   admin::Context& context = call.context;
-  const admin::RestoreWindow window = restoreWindowOf(context, &topic, /*isTrim=*/true);
+  const admin::RestoreWindow window = restoreWindowOf(context, &topic);
   if (window.ms == 0) return fmt::format("Deleted records are not kept, because {}.", window.whyNone);
   const int64_t windowMs = context.settings().restoreWindowMs;
   if (context.shard().wallNow() - since <= windowMs) return "";
   return fmt::format("Records that were deleted more than {} ago are gone.", monitor::spanText(windowMs));
 }
 
-// A leader that is nearly full and cannot reach the controller removes hidden records by itself.
+// A leader that is nearly full and cannot reach the controller removes hidden records by itself. Retention may also
+// have gone on, which is no failure.
+bool servesFrom(const LeaderStarts& starts, Offset restored) {
+  return starts.visible <= restored ||
+         (starts.visible == starts.stored && !starts.hasUnreported && starts.hasRetention.value_or(false));
+}
+
 Co<Result<void>> confirmStarts(Call& call, metadata::TopicRef topic, RestoredRows rows) {
   std::erase_if(rows, std::not_fn(&RestoredRow::moves));
   std::vector<int32_t> indexes;
   std::ranges::transform(rows, std::back_inserter(indexes), &RestoredRow::partition);
   const std::vector<Result<LeaderStarts>> starts = co_await askLeaderStarts(call, topic, std::move(indexes));
   for (size_t i = 0; i < rows.size(); ++i)
-    if (!starts[i] || starts[i]->visible > rows[i].newStart)
+    if (!starts[i] || !servesFrom(*starts[i], *rows[i].newStart))
       co_return failure(Error::offsetOutOfRange,
                         "The restore is committed, but no leader confirms that {}:{} starts at {}.", topic->name,
                         rows[i].partition, *rows[i].newStart);
@@ -226,23 +254,27 @@ Failure nothingToRestore(const KeptSelection& selected, const std::string& whyUn
 
 Reply restoreRecords(Call& call, const KeptSelection& selected) {
   const metadata::TopicRef topic = selected.live;
-  if (call.has("as") || call.flag("keep_all"))
-    co_return failure(Error::invalidRequest,
-                      "The topic {} exists. Only a deleted topic can get another name or lose its retention.",
-                      quoteShort(topic->name));
+  if (needsDeletedTopic(call))
+    co_return failure(
+        Error::invalidRequest,
+        "The topic {} exists. Only a deleted topic can replace it, get another name or lose its retention.",
+        quoteShort(topic->name));
   if (!call.has("since_ms"))
     co_return failure(Error::invalidRequest, "The topic {} exists. Say since when its deletions are taken back.",
                       quoteShort(topic->name));
   const WallMs since(call.integer("since_ms"));
   const std::string whyUnknown = whyDeletionsAreUnknown(call, *topic, since);
-  const Result<RestoredRows> planned = co_await planRecordsRestore(call, topic, since);
+  Result<RestoredRows> planned = co_await surveyRecords(call, topic, since);
   if (!planned) co_return planned.failure();
-  const RestoredRows& rows = *planned;
+  RestoredRows& rows = *planned;
+  const std::string expired = expiredText(rows);
+  std::erase_if(rows, [](const RestoredRow& row) { return !row.moves() && !lacksRecords(row); });
   if (rows.empty() && (!call.flag("if_deleted") || !whyUnknown.empty()))
     co_return nothingToRestore(selected, whyUnknown);
 
   Json result = restoreResult(call, topic->name, topic->id, /*isTopic=*/false, rows);
-  if (!whyUnknown.empty()) result["warnings"].push_back(whyUnknown);
+  for (const std::string& warning : {whyUnknown, expired})
+    if (!warning.empty()) result["warnings"].push_back(warning);
   if (auto same = checkRestoreSeen(call, result); !same) co_return same.failure();
   if (call.isDryRun() || rows.empty()) co_return std::move(result);
   if (std::ranges::none_of(rows, &RestoredRow::moves))
@@ -284,17 +316,51 @@ Json topicRestoreResult(Call& call, const TopicId& id, const controller::Restore
   result["readers"] = readersOf(call.context, plan.name);
   result["groups_without_offsets"] = lostGroups;
   if (!lostGroups.empty()) result["complete"] = false;
+  if (plan.replaced) result["replaced_id"] = plan.replaced->id.toString();
+  if (plan.formerRetention) {
+    result["warnings"].push_back(
+        fmt::format("The retention of {} is shorter than it was before, and hides the records that it no longer "
+                    "covers. To get them "
+                    "back, raise it and restore with --since.",
+                    plan.name));
+  }
+  if (const int64_t leftMs = plan.idRefusedUntil - call.context.shard().wallNow(); leftMs > 0) {
+    result["warnings"].push_back(fmt::format(
+        "For {}, {} refuses producers that name it by its id, as Java's does, because they may mean its former name.",
+        monitor::spanText(leftMs), plan.name));
+  }
   return result;
+}
+
+// A coordinator whose metadata is behind takes a commit for a namesake for one of the deleted topic.
+Co<std::string> doubtAboutOffsets(Call& call, metadata::KeptTopicRef kept) {
+  const metadata::Image& image = call.context.image();
+  const auto isLaterNamesake = [&](const auto& row) {
+    return row.second->topic->name == kept->topic->name && row.second->deleted > kept->deleted;
+  };
+  const bool wasReused = image.topic(kept->topic->name) || std::ranges::any_of(image.keptTopics(), isLaterNamesake);
+  if (!wasReused || image.brokers().size() == 1) co_return "";
+  std::vector<std::string> groups = co_await findGroupsWithKeptOffsets(call, kept->topic->id);
+  if (groups.empty()) co_return "";
+  co_return fmt::format(
+      "The name {} was used again. A coordinator that was cut off then may have kept the later topic's offsets, so "
+      "check "
+      "those of these groups: {}.",
+      kept->topic->name, monitor::someOf(std::move(groups)));
 }
 
 // The plan that is compared with the preview is the one that is committed, so no later loss is accepted unseen.
 Reply restoreKeptTopic(Call& call, TopicId id) {
   std::set<std::string> lostGroups;
-  if (metadata::KeptTopicRef kept = call.context.image().keptTopic(id))
-    lostGroups = co_await findGroupsWithLostOffsets(call, std::move(kept));
+  std::string doubt;
+  if (const metadata::KeptTopicRef kept = call.context.image().keptTopic(id)) {
+    lostGroups = co_await findGroupsWithLostOffsets(call, kept);
+    doubt = co_await doubtAboutOffsets(call, kept);
+  }
   Json result;
   const auto approve = [&](const controller::RestorePlan& plan) -> Result<void> {
     result = topicRestoreResult(call, id, plan, lostGroups);
+    if (!doubt.empty()) result["warnings"].push_back(doubt);
     if (Result<void> same = checkRestoreSeen(call, result); !same) return same;
     if (call.isDryRun() || call.flag("partial") || lostGroups.empty()) return {};
     const Result<void> records = controller::checkComplete(plan);
@@ -306,6 +372,7 @@ Reply restoreKeptTopic(Call& call, TopicId id) {
                                    .name = call.has("as") ? call.text("as") : "",
                                    .keepsAll = call.flag("keep_all"),
                                    .acceptsLoss = call.flag("partial"),
+                                   .replaces = call.flag("replace"),
                                    .isDryRun = call.isDryRun(),
                                    .approve = approve};
   const auto plan = co_await admin::restoreDeletedTopic(call.context, call.principal, wanted);
@@ -329,14 +396,25 @@ Failure ambiguousName(const Call& call, const std::vector<Kept>& topics) {
                  topics.size(), quoteShort(call.text("topic")), monitor::someOf(std::move(choices)));
 }
 
-Reply restoreTopic(Call& call, std::vector<Kept> topics) {
-  if (call.has("since_ms"))
-    std::erase_if(topics, [&](const Kept& kept) { return kept.last.value() < call.integer("since_ms"); });
+// With a time, the topic that had the name then returns. If that one is back already, a repeated request must not
+// exchange it for its namesake again.
+Reply restoreChosenTopic(Call& call, std::vector<Kept> topics) {
+  if (!call.has("since_ms")) {
+    if (topics.size() > 1) co_return ambiguousName(call, topics);
+    co_return co_await restoreKeptTopic(call, topics.front().id);
+  }
+  std::erase_if(topics, [since = WallMs(call.integer("since_ms"))](const Kept& kept) { return kept.last < since; });
   if (topics.empty())
     co_return failure(Error::resourceNotFound, "The topic {} was deleted before that time.",
                       quoteShort(call.text("topic")));
-  if (topics.size() > 1) co_return ambiguousName(call, topics);
-  co_return co_await restoreKeptTopic(call, topics.front().id);
+  const metadata::Image& image = call.context.image();
+  const auto createdAt = [&](const Kept& kept) { return image.keptTopic(kept.id)->topic->created; };
+  const auto first = std::ranges::min_element(topics, {}, createdAt);
+  const metadata::TopicRef live = image.topic(first->name);
+  if (live && !call.has("as") && live->created < createdAt(*first))
+    co_return failure(Error::resourceNotFound, "The topic {} is the one that had this name first.",
+                      quoteShort(live->name));
+  co_return co_await restoreKeptTopic(call, first->id);
 }
 
 Reply postRestore(Call& call) {
@@ -344,9 +422,9 @@ Reply postRestore(Call& call) {
   if (!selected) co_return selected.failure();
   if (!selected->live && selected->topics.empty()) co_return nothingIsKept(call);
   // If both exist, a time means the records of the live topic, unless another argument needs a deleted one.
-  const bool meansRecords = call.has("since_ms") && !call.has("as") && !call.flag("keep_all");
+  const bool meansRecords = call.has("since_ms") && !needsDeletedTopic(call);
   if (selected->live && (selected->topics.empty() || meansRecords)) co_return co_await restoreRecords(call, *selected);
-  co_return co_await restoreTopic(call, selected->topics);
+  co_return co_await restoreChosenTopic(call, selected->topics);
 }
 
 // --- the table
@@ -356,6 +434,9 @@ constexpr Field kRestoreArguments[] = {
     optional("since_ms", integer(0), "Take back the deletions from this time on. A topic that exists needs it."),
     kKeptIdArgument,
     optional("as", text(1, 249), "Give a deleted topic this name."),
+    optional("replace", boolean(), "Delete the topic that has the name now, in the same step. That one is kept.",
+             "false"),
+    optional("whole_topic", boolean(), "Restore a deleted topic, never the records of a present one.", "false"),
     optional("keep_all", boolean(), "Turn the retention of a deleted topic off.", "false"),
     optional("partial", boolean(), "Restore what is left, although records or offsets are missing.", "false"),
     optional("if_deleted", boolean(), "Succeed if no records were deleted since `since_ms`.", "false"),
@@ -381,6 +462,8 @@ constexpr Field kRestoreResult[] = {
     optional("readers", listOf(text()).orNull(),
              "For a deleted topic, the principals that an ACL allows to read its name; null if everyone may."),
     optional("groups_without_offsets", listOf(text()), "For a deleted topic, the groups whose offsets were not kept."),
+    optional("replaced_id", text(),
+             "The id of the topic that has lost the name. A restore of that takes this one back."),
     kSeenResult,
     optional("warnings", listOf(text()), "Present if something needs attention."),
     kDryRunResult,
@@ -391,7 +474,7 @@ constexpr Route kRestoreRoutes[] = {
      .method = Method::post,
      .path = "/deleted/{topic}/restore",
      .summary = "Bring back a deleted topic, or the records that a trim or a lowered retention has deleted.",
-     .needs = "Alter on the cluster",
+     .needs = "Alter on the cluster, and with `replace` Delete on the topic",
      .admit = needsAccess<Operation::alter>,
      .arguments = kRestoreArguments,
      .result = kRestoreResult,

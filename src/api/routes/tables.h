@@ -32,6 +32,8 @@ std::span<const Route> partitionOffsetRoutes();
 std::span<const Route> deletedRoutes();
 std::span<const Route> restoreRoutes();
 std::span<const Route> keptSurveyRoutes();
+std::span<const Route> keptCopyRoutes();
+std::span<const Route> erasureRoutes();
 
 // Records.
 std::span<const Route> produceRoutes();

@@ -11,6 +11,7 @@
 #include "cli/admin/route_client.h"
 #include "cli/admin/survey.h"
 #include "cli/admin/third_voter.h"
+#include "cli/admin/topic_restore.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
@@ -308,6 +309,15 @@ int runDecommission(const Arguments& arguments) {
   };
   admin::Decommission plan = retryDuringFailover(client, nextStep);
   warnOfLosses(view, plan.changes);
+  std::set<std::string> printed;
+  // A last copy of a deleted topic does not hold up the moves, because the broker may be failing.
+  const auto checkKeptCopies = [&] {
+    const std::string refusal = retryDuringFailover(client, [&] { return warnOfKeptCopies(client, {id}, printed); });
+    if (refusal.empty()) return;
+    if (plan.step != Step::move) fail(exitConflict, "{}", refusal);
+    printNote("warning: {}", refusal);
+  };
+  checkKeptCopies();
   const bool mayLoseRacks = admin::racksLostBy(view, plan.changes).has_value();
   if (arguments.has("dry-run")) {
     printLoads(view, plan.changes);
@@ -329,6 +339,7 @@ int runDecommission(const Arguments& arguments) {
     if (!waitForMoves(client, plan.held, deadline))
       fail(exitNothing, "broker {} still holds replicas; run this command again to continue", id);
   }
+  checkKeptCopies();
   const std::string thirdVoter = plan.isVoter ? stepToThirdVoter(client, describeQuorum(client), id) : "";
   if (plan.step == Step::unregister && plan.isVoter) {
     printNote("node {} is still a voter; remove it: {}", id, client.suggest(fmt::format("cluster leave {} --yes", id)));
@@ -401,7 +412,8 @@ std::vector<Command> brokerCommands() {
                   "command also works for a broker that is already down. It refuses to run if fewer brokers would "
                   "remain than a partition has replicas, or if the quorum needs the broker's vote. Drained brokers get "
                   "no replicas. If no other broker can keep a partition in as many racks, the command warns before it "
-                  "asks.\n\nIf the command "
+                  "asks. Copies of deleted topics do not move: the command names them, and does not remove a broker "
+                  "that has a last one.\n\nIf the command "
                   "is interrupted or times out, run it again "
                   "to continue. To keep the broker instead, run 'mq reassign cancel --all' and 'mq broker resume ID'.",
        .positionals = broker,

@@ -176,8 +176,11 @@ int runDiskMoves(const Arguments& arguments) {
   std::optional<std::string> drained = arguments.positional(1);
   while (drained && drained->ends_with('/')) drained->pop_back();
   if (drained) warnOfMetadata(client, broker, *drained);
-  const OutputJson moves = client.call(arguments.command().name(), request).at("moves");
+  const OutputJson result = client.call(arguments.command().name(), request);
+  const OutputJson& moves = result.at("moves");
   printDiskMoves(moves, arguments);
+  std::set<std::string> printed;
+  printNewWarnings(result, printed);
   failOnRefusedMoves(moves);
   if (arguments.has("dry-run")) {
     printNote("would move {}", counted(moves.size(), "replica"));
@@ -268,7 +271,8 @@ std::vector<Command> diskAdminCommands() {
       {.path = "disk drain",
        .summary = "Move all replicas off a disk",
        .details = "The command adds the disk to the broker's cordoned.log.dirs, and moves its replicas to the broker's "
-                  "other disks. It changes nothing if they do not fit. The partitions stay online. The moves continue "
+                  "other disks. It changes nothing if they do not fit, or if the disk has the last copy of a deleted "
+                  "topic that is kept. The partitions stay online. The moves continue "
                   "when the command ends, and after a restart of the broker.",
        .positionals = {broker, path},
        .flags = moveFlags,

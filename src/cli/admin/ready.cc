@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "cli/admin/balance_admin.h"
+#include "cli/admin/topic_restore.h"
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/commands.h"
@@ -74,8 +75,11 @@ int runCheckEmpty(const Arguments& arguments) {
         std::ranges::any_of(metadata.brokers, [&](const auto& broker) { return broker.nodeId == id; });
     if (isRunning && fillsEmptyBrokers(client) && brokerSetting(client, static_cast<int32_t>(id), kDrained) != "true")
       fail(exitConflict, "broker {} is not drained, so the controller may give it replicas; decommission it first", id);
-    printLine(fmt::format("broker {} holds no replicas", id));
   }
+  std::set<std::string> printed;
+  if (const std::string refusal = warnOfKeptCopies(client, ids, printed); !refusal.empty())
+    fail(exitConflict, "{}", refusal);
+  for (const int64_t id : ids) printLine(fmt::format("broker {} holds no replicas", id));
   return exitDone;
 }
 
@@ -98,7 +102,8 @@ std::vector<Command> readyCommands() {
        .run = runReady},
       {.path = "broker check-empty",
        .summary = "Check that brokers hold no replicas",
-       .details = "Exits with 6 if a replica is assigned to one of the brokers, whether it runs or not. With "
+       .details = "Exits with 6 if a replica is assigned to one of the brokers, whether it runs or not, or if they "
+                  "have the last copy of a deleted topic that is kept. With "
                   "balance.mode=on, a running broker must also be drained. The command "
                   "sees only topics that the user may describe. The Helm chart runs it before it removes brokers.",
        .positionals = {{.name = "ID", .help = "a node id", .repeats = true}},

@@ -61,7 +61,8 @@ std::vector<admin::Effect> effectsOfSettings(Client& client, const Resource& res
 
 admin::RestoreWindow askRestoreWindow(Client& client, const std::vector<std::string>& topics, bool isTrim) try {
   const Result<OutputJson> answer = tryRoute(client, "deleted.window", {{"topic", topics}, {"trim", isTrim}});
-  if (answer) return {answer->at("restorable_ms").get<int64_t>(), textIn(*answer, "reason", "")};
+  if (answer)
+    return {answer->at("restorable_ms").get<int64_t>(), textIn(*answer, "reason", ""), answer->value("caveat", "")};
   // Apache Kafka and older releases of mq lack the route, and keep nothing.
   return {.ms =
               answer.errorCode() == Error::unsupportedVersion || answer.errorCode() == Error::invalidRequest ? 0 : -1};

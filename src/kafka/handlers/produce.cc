@@ -68,6 +68,14 @@ Failure refusedTransaction(const Request& request, const wire::ProduceRequest& a
   return Error::none;
 }
 
+// In Kafka an id never changes its name, so a producer looks the name up again only after this error.
+Result<metadata::TopicRef> findWritableTopic(Request& request, const TopicId& id) {
+  Result<metadata::TopicRef> topic = findTopic(request, id);
+  if (!topic || (*topic)->idRefusedUntil == WallMs(0) || request.server.shard().wallNow() >= (*topic)->idRefusedUntil)
+    return topic;
+  return Failure(Error::unknownTopicId, "the topic had another name until less than five minutes ago");
+}
+
 void fill(wire::ProduceResponse::PartitionProduceResponse& into, const Failure& failure) {
   into.errorCode = failure.error;
   into.baseOffset = -1;
@@ -159,7 +167,7 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
   response.responses.reserve(asked.topicData.size());
   for (auto& topic : asked.topicData) {
     const auto known = outside.error != Error::none ? Result<metadata::TopicRef>(outside)
-                       : byId                       ? findTopic(request, topic.topicId)
+                       : byId                       ? findWritableTopic(request, topic.topicId)
                                                     : findTopic(request, topic.name);
     if (request.throttle > 0s && known && request.throttledTopics.size() < security::kIncidentTopicsMax)
       request.throttledTopics.push_back((*known)->name);

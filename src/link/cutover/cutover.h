@@ -21,6 +21,7 @@ struct CutoverStatus {
   int64_t lagMs = -1, contactAgeMs = -1;
   std::string detail = {};
   std::vector<CutoverTransaction> openTransactions = {};
+  std::optional<Offset> logStart = {};  // 0.10.0 does not tell it
 };
 
 // The way to the other brokers. No promise is rejected.

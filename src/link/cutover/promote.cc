@@ -255,13 +255,14 @@ StepResult warnOfUnlinked(Cutover& cutover) {
 constexpr LinkedState kReturnStates[] = {LinkedState::returning, LinkedState::returned};
 constexpr CutoverStep kRefusalSteps[] = {{"check", requireFollowing}};
 constexpr CutoverStep kListingSteps[] = {{"switch", listPromoted}};
-constexpr size_t kStepsBeforeFence = 8;
+constexpr size_t kStepsBeforeFence = 9;
 constexpr CutoverStep kPromotionSteps[] = {
     {"check", requireFollowing},
     {"check", locateAtSource},
     {"check", checkFenceable},
     {"check", copySettingsBeforeFence},
     {"verify", verifyBeforeFence},
+    {"check", requireSourceStarts},
     {"check", checkDrainable},
     {"check", compareAccess},
     {"check", checkProvable},

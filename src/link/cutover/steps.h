@@ -69,6 +69,8 @@ StepResult readStatus(Cutover& cutover);      // pending unless every leader is 
 Result<void> checkReplicated(const CutoverStatus& status);
 Result<void> checkSettled(const CutoverStatus& status);  // replicated, and without an open transaction
 Failure waitsForTransaction(const TopicPartition& name, const CutoverTransaction& open);
+// The source may have restored records after the copy has followed their deletion.
+StepResult requireSourceStarts(Cutover& cutover);
 StepResult verifyRound(Cutover& cutover);
 StepResult drain(Cutover& cutover);       // pending until the copy is settled, and ends where the source does
 StepResult verifyTail(Cutover& cutover);  // after drain()

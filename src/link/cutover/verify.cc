@@ -1,4 +1,5 @@
 // Has the leaders compare their partitions with the source, and stores how far they came.
+#include "link/concerns.h"
 #include "link/cutover/steps.h"
 
 namespace mq::link {
@@ -66,10 +67,29 @@ StepResult reportDifferences(Cutover& cutover) {
   return runVerification(cutover, jobsOfRound(cutover), OnDifference::report);
 }
 
+// The copy is read first, because its start follows that of the source.
+StepResult compareStarts(Cutover& cutover, OnDifference onDifference) {
+  if (auto read = co_await readStatus(cutover); !read) co_return read;
+  const auto starts = co_await listSourceOffsets(*cutover.source, cutover.leaders, LogEdge::start);
+  if (!starts) co_return starts.failure();
+  for (const auto& [name, start] : *starts) {
+    const std::optional<Offset> own = cutover.status.at(name).logStart;
+    if (!own || *own <= start) continue;
+    const std::string text = fmt::format("{}: {}.", name, lacksSourceRecords(name.topic, {start, *own}));
+    if (onDifference == OnDifference::fail) co_return Failure(kDifferent, text);
+    if (std::string& difference = cutover.rows[name].difference; difference.empty()) difference = text;
+  }
+  co_return Result<void>();
+}
+
+StepResult reportSourceStarts(Cutover& cutover) { return compareStarts(cutover, OnDifference::report); }
+
 constexpr CutoverStep kVerifySteps[] = {
-    {"check", reportStopped}, {"check", locateAtSource}, {"verify", reportDifferences}};
+    {"check", reportStopped}, {"check", locateAtSource}, {"verify", reportDifferences}, {"verify", reportSourceStarts}};
 
 }  // namespace
+
+StepResult requireSourceStarts(Cutover& cutover) { return compareStarts(cutover, OnDifference::fail); }
 
 StepResult verifyRound(Cutover& cutover) { return runVerification(cutover, jobsOfRound(cutover), OnDifference::fail); }
 

@@ -83,9 +83,12 @@ void Journal::closeFrame() {
 
 // The lowest free file, so that a quiet node stays within blocks that it has already written.
 bool Journal::nextFile() {
-  const auto free = std::ranges::find_if(lastFrames_, [this](uint64_t last) { return last < progress_.first; });
-  const auto file = static_cast<size_t>(free - lastFrames_.begin());
-  if (free == lastFrames_.end()) {
+  const auto isFree = [this](size_t each) {
+    return lastFrames_[each] < progress_.first && !(avoidsErased_ && toErase_.contains(each));
+  };
+  size_t file = 0;
+  while (file < lastFrames_.size() && !isFree(file)) ++file;
+  if (file == lastFrames_.size()) {
     if (file >= filesMax_ || !mayGrow_) return false;
     lastFrames_.push_back(0);
   }
@@ -152,6 +155,19 @@ bool Journal::eraseSoon() {
   const std::scoped_lock lock(mutex_);
   for (size_t file = 0; file < lastFrames_.size(); ++file)
     if (lastFrames_[file] > 0) toErase_.insert(file);
+  return !toErase_.empty();
+}
+
+void Journal::eraseAtNextCheckpoint() {
+  if (!eraseSoon()) return;
+  const std::scoped_lock lock(mutex_);
+  closeFrame();
+  position_ = fileBytes_;
+  avoidsErased_ = !toErase_.empty();
+}
+
+bool Journal::isErasing() const {
+  const std::scoped_lock lock(mutex_);
   return !toErase_.empty();
 }
 
@@ -320,6 +336,7 @@ void Journal::eraseFiles(const std::vector<size_t>& free) try {
     useFiles([file](JournalFiles& files) { files.erase(file); });
     const std::scoped_lock lock(mutex_);
     toErase_.erase(file);
+    avoidsErased_ &= !toErase_.empty();
     if (lastFrames_[file] < progress_.first) lastFrames_[file] = 0;
   }
 } catch (const kj::Exception& reason) {

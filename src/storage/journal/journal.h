@@ -60,6 +60,9 @@ class Journal : public std::enable_shared_from_this<Journal> {
   // Void frames still hold records that may be deleted by now. Each file that has frames now is emptied by the first
   // checkpoint that frees it, and the journal is not idle until then. False: there is no such file.
   bool eraseSoon();
+  // The same, and no new frame goes to those files. So the next checkpoint empties them all.
+  void eraseAtNextCheckpoint();
+  bool isErasing() const;
 
   // --- who writes: the journal's thread or one shard, never both
 
@@ -133,7 +136,8 @@ class Journal : public std::enable_shared_from_this<Journal> {
   std::vector<MappedMemory> spare_;
   std::vector<uint64_t> lastFrames_;  // of each file; 0: it has none
   std::set<size_t> toErase_;
-  size_t file_ = 0;  // where the next frame goes
+  bool avoidsErased_ = false;  // until those files are empty
+  size_t file_ = 0;            // where the next frame goes
   uint64_t position_;
   uint64_t liveBytes_ = 0;
   uint64_t checkpointBytes_ = 0;  // of those: freed by the checkpoint under way

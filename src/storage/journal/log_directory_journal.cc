@@ -89,7 +89,7 @@ Co<void> LogDirectory::State::watchJournal() {
     try {
       const Instant began = shard.now();
       const bool isLong = !shard.scheduler().isFast() && journal->figures().liveBytes >= kSlowJournalBytes;
-      if (status.isUrgent || began >= due || (isLong && began >= mayBeEarly)) {
+      if (std::exchange(isCheckpointDue, false) || status.isUrgent || began >= due || (isLong && began >= mayBeEarly)) {
         due = began + options.checkpointAge;
         isDone = co_await checkpoint(status);
         mayBeEarly = began + kSlowCheckpointShare * (shard.now() - began);

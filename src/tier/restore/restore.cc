@@ -129,9 +129,9 @@ std::string describeLeftOut(const PartitionPlan& plan) {
                      plan.lostObjects.begin()->first, plan.leftOut.empty() ? "" : "; ", plan.leftOut);
 }
 
-class TopicRestore {
+class RestoreFromStore {
  public:
-  TopicRestore(RestoreContext& context, const wire::TierRequest& request)
+  RestoreFromStore(RestoreContext& context, const wire::TierRequest& request)
       : context_(context), request_(request), image_(context.feed.image()), listings_(context.store) {}
 
   Co<Result<wire::TierResponse>> run() {
@@ -440,7 +440,7 @@ class TopicRestore {
 
     int64_t producerIds = copy_->nextProducerId;
     for (const PartitionPlan& plan : plans_) producerIds = std::max(producerIds, plan.nextProducerId.value());
-    controller::RestoreTopicRequest request{
+    controller::RestoreFromStoreRequest request{
         .topic = topic_,
         .nextProducerId = std::min(producerIds, INT64_MAX / 2) + kRestoreProducerIdMargin,
         .id = restoredTopicId(request_.sourceTopic, context_.store.shard().random().uuid())};
@@ -525,7 +525,7 @@ Co<Result<wire::TierResponse>> restoreSettings(RestoreContext context, wire::Tie
 }
 
 Co<Result<wire::TierResponse>> restoreTopic(RestoreContext context, wire::TierRequest request) {
-  TopicRestore restore(context, request);
+  RestoreFromStore restore(context, request);
   co_return co_await restore.run();
 }
 

@@ -93,6 +93,42 @@ TEST_CASE("kept topics: the longest copy leads alone, in a new epoch and under a
   CHECK(cluster.image->keptTopics().empty());
 }
 
+TEST_CASE("kept topics: a replacement keeps the namesake, in an epoch above both") {
+  KeptCluster cluster;
+  cluster.remove("t");
+  const TopicId original = cluster.id;
+  cluster.id = cluster.create({.name = "t", .assignments = {{0, {NodeId(2)}}}, .configs = {{"segment.ms", "5000"}}});
+  cluster.edit([](metadata::Partition& partition) { partition.leaderEpoch = LeaderEpoch(7); });
+  const TopicId namesake = std::exchange(cluster.id, original);
+  SUBCASE("and can be taken back") {
+    CHECK(cluster.restore({{2, keptUpTo(9)}}, {.id = {}, .replaces = true}) == "done");
+    CHECK((cluster.image->topic("t")->id == original && cluster.image->topicConfigs("t")->empty()));
+    CHECK(cluster.partition().leaderEpoch == LeaderEpoch(8));
+    cluster.id = namesake;
+    CHECK(cluster.restore({{2, keptUpTo(3)}}, {.id = {}, .replaces = true}) == "done");
+    CHECK((cluster.image->keptTopic(original) && cluster.image->topicConfigs("t")->contains("segment.ms")));
+    CHECK(cluster.partition().leaderEpoch == LeaderEpoch(9));
+  }
+  SUBCASE("a refused one deletes nothing") {
+    CHECK(cluster.restore({}, {.id = {}, .replaces = true}) != "done");
+    cluster.set({metadata::ResourceType::broker, ""}, "log.restore.exclude", "t");
+    CHECK(cluster.restore({{2, keptUpTo(9)}}, {.id = {}, .replaces = true}).contains("would not be kept"));
+    CHECK(cluster.image->topic("t")->id == namesake);
+  }
+}
+
+TEST_CASE("kept topics: under another name, the id is refused until clients have forgotten the former one") {
+  for (const auto& [name, waitMs, isRefused] :
+       {std::tuple("u", 299'999, true), {"u", 300'000, false}, {"t", 0, false}}) {
+    KeptCluster cluster;
+    const WallMs deleted = cluster.wall;
+    cluster.remove("t");
+    cluster.expireAfter(waitMs);
+    REQUIRE(cluster.restore({{2, keptUpTo(9)}}, {.id = {}, .name = name}) == "done");
+    CHECK(cluster.image->topic(name)->idRefusedUntil == (isRefused ? deleted + 300'000 : WallMs(0)));
+  }
+}
+
 TEST_CASE("kept topics: only a whole copy of a replica that was in sync proves that nothing is missing") {
   KeptCluster cluster;
   cluster.edit([](metadata::Partition& partition) { partition.isr.pop_back(); });
@@ -122,7 +158,8 @@ TEST_CASE("kept topics: a broker that has left is replaced, and one that has res
   CHECK(cluster.partition().replicas == std::vector{NodeId(1), NodeId(2), NodeId(4)});
 }
 
-TEST_CASE("kept topics: the former retention decides the expiry, and returns with the topic") {
+TEST_CASE(
+    "kept topics: the former retention decides the expiry, and still protects the records of the restored topic") {
   KeptCluster cluster;
   cluster.set({metadata::ResourceType::topic, "t"}, "retention.ms", "1000");
   cluster.remove("t");
@@ -132,7 +169,8 @@ TEST_CASE("kept topics: the former retention decides the expiry, and returns wit
   CHECK(cluster.image->wasDeleted(brief));
   SUBCASE("restored") {
     CHECK(cluster.restore({{1, keptUpTo(9)}}) == "done");
-    CHECK(cluster.image->topicConfigs("t")->at("retention.ms") == "604800000");
+    CHECK(*cluster.image->topicConfigs("t") == metadata::Configs{{"retention.ms", "1000"}});
+    CHECK(cluster.image->formerRetention(cluster.id)->limits == metadata::Retention{7 * kKeptDayMs, -1});
   }
   SUBCASE("expired") {
     cluster.expireAfter(1);

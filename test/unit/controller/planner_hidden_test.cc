@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "controller/keeping.h"
+#include "controller/partition_invariants.h"
 #include "controller/planner.h"
 #include "metadata/print.h"
 
@@ -107,7 +108,8 @@ TEST_CASE("Each trim is kept for one window, and forgotten once the leader has r
   cluster.pass(1);
   CHECK(cluster.hidden()->removeBelow == Offset(30));
   CHECK(cluster.restore(0) == Error::offsetOutOfRange);
-  const RecordsRestore plan = planRestore(cluster.hidden().get(), first, Offset(0), Offset(80), Offset(50));
+  const RecordsRestore plan =
+      planRecordsRestore(cluster.hidden().get(), first, metadata::StoredStart(), Offset(80), Offset(50));
   CHECK(std::tuple(plan.wanted, plan.available, plan.start) == std::tuple(Offset(0), Offset(30), Offset(50)));
   cluster.pass(kHourMs);
   REQUIRE(cluster.hidden() != nullptr);
@@ -141,33 +143,43 @@ TEST_CASE("A new leader cuts the hidden offsets back to the end of their epoch")
   CHECK(cluster.hidden()->removeBelow == Offset(10));
 }
 
-TEST_CASE("Trims in six hours, or a hundred of them, make a queue until they pause for a window") {
-  for (const auto& [count, pauseMs] : {std::pair<int64_t, int64_t>(6, kHourMs), {100, 1}}) {
+TEST_CASE("A partition keeps its last 16 trims, however many it has had") {
+  for (const int64_t pauseMs : {kHourMs, int64_t{1}}) {
     HidingCluster cluster;
-    for (int64_t offset = 1; offset <= count; ++offset) {
-      CHECK((offset == 1 || cluster.hidden()->removeBelow == Offset(0)));
-      cluster.propose(cluster.trimTo(offset));
+    const WallMs began = cluster.wall;
+    for (int64_t offset = 1; offset <= 300; ++offset) {
+      REQUIRE(cluster.propose(cluster.trimTo(offset)) == Error::none);
+      CHECK(cluster.hidden()->removeBelow == Offset(std::max<int64_t>(offset - 16, 0)));
+      CHECK(cluster.hidden()->steps.size() <= 17);
       cluster.pass(pauseMs);
     }
-    CHECK(cluster.hidden()->isQueue);
-    CHECK_FALSE(cluster.hidden()->isKept());
-    cluster.pass(kDayMs - 2 * kHourMs);
-    cluster.propose(cluster.trimTo(200));
-    cluster.pass(kDayMs - 1);
-    CHECK(cluster.hidden()->isQueue);
-    cluster.pass(1);
-    cluster.propose(cluster.trimTo(300));
-    CHECK(cluster.hidden()->removeBelow == Offset(200));
+    const RecordsRestore plan =
+        planRecordsRestore(cluster.hidden().get(), began, metadata::StoredStart(), Offset(300), Offset(0));
+    CHECK(std::tuple(plan.wanted, plan.available, plan.removal) ==
+          std::tuple(Offset(0), Offset(284), metadata::HiddenRemoval::laterTrims));
   }
 }
 
-TEST_CASE("A daily trim is no queue, and the moves of retention share their steps") {
+TEST_CASE("The offsets of hidden records have one order") {
+  const metadata::Hidden sound{
+      .start = Offset(30), .removeBelow = Offset(20), .removedBelow = Offset(10), .steps = {{Offset(0)}, {Offset(20)}}};
+  CHECK(brokenInvariantOf(sound).empty());
+  for (const auto offset : {&metadata::Hidden::removeBelow, &metadata::Hidden::removedBelow}) {
+    metadata::Hidden broken = sound;
+    broken.*offset = broken.*offset + 11;
+    CHECK_FALSE(brokenInvariantOf(broken).empty());
+  }
+  metadata::Hidden broken = sound;
+  std::ranges::reverse(broken.steps);
+  CHECK_FALSE(brokenInvariantOf(broken).empty());
+}
+
+TEST_CASE("The moves of retention share their steps") {
   HidingCluster cluster;
   for (int64_t offset = 1; offset <= 10; ++offset) {
     cluster.propose(cluster.trimTo(offset));
     cluster.pass(23 * kHourMs);
   }
-  CHECK_FALSE(cluster.hidden()->isQueue);
   for (int64_t offset = 100; offset < 400; ++offset) {
     auto move = cluster.trimTo(offset);
     move.cause = metadata::HidingStep::Cause::retention;

@@ -237,8 +237,8 @@ TEST_CASE("limits: internal topics, restores and the copies of a link are exempt
   CHECK(cluster.create({"other", 2}) == "the limit \"*\" allows 1 partition, not 2");
   CHECK(cluster.create({"__consumer_offsets", 50}) == "ok");
 
-  const RestoreTopicRequest restore{{"shop.restored", 2, 1}, {{}, {}}};
-  CHECK(cluster.run(cluster.planner.restoreTopic(cluster.now(), restore)).topics[0].result);
+  const RestoreFromStoreRequest restore{{"shop.restored", 2, 1}, {{}, {}}};
+  CHECK(cluster.run(cluster.planner.restoreFromStore(cluster.now(), restore)).topics[0].result);
   CHECK(cluster.shown("shop.restored") == "2x1");
 
   AlterLinkRequest link{.link = {.name = "old", .sourceCluster = "source"}};

@@ -166,7 +166,7 @@ class ControllerSamples {
                                      flag(),
                                      flag(),
                                      {{ProducerId(number()), Offset(8)}}};
-        return RestoreKeptTopicRequest{id(), text(), flag(), flag(), {{node(), number(), {copy}}}};
+        return RestoreKeptTopicRequest{id(), text(), flag(), flag(), {{node(), number(), {copy}}}, flag()};
       }
       case 25: return EraseKeptTopicsRequest{some<TopicId>([&] { return id(); })};
       case 26: return DescribeBalanceRequest{};
@@ -177,11 +177,11 @@ class ControllerSamples {
                                 some<TopicId>([&] { return id(); }),
                                 flag() ? std::optional(metadata::StoreClaim{id(), number(), id()}) : std::nullopt};
       case 18:
-        return RestoreTopicRequest{{.name = text(), .assignments = {}, .configs = {}},
-                                   some<RestoreTopicRequest::Partition>(
-                                       [&] { return RestoreTopicRequest::Partition{LeaderEpoch(4), head()}; }),
-                                   number(),
-                                   id()};
+        return RestoreFromStoreRequest{{.name = text(), .assignments = {}, .configs = {}},
+                                       some<RestoreFromStoreRequest::Partition>(
+                                           [&] { return RestoreFromStoreRequest::Partition{LeaderEpoch(4), head()}; }),
+                                       number(),
+                                       id()};
       default:
         return WithdrawReplicasRequest{node(), number(), some<WithdrawReplicasRequest::Partition>([&] {
                                          return WithdrawReplicasRequest::Partition{idPartition(), flag()};

@@ -41,8 +41,7 @@ struct Samples {
             .logStart = Offset(random.chance(1, 2) ? -1 : offset()),
             .diverging = {epoch(), Offset(random.chance(1, 2) ? -1 : offset())},
             .segmentBase = Offset(random.chance(1, 2) ? -1 : offset()),
-            .hiddenEnd = Offset(offset()),
-            .unreportedEnd = Offset(offset())};
+            .hiddenEnd = Offset(offset())};
   }
 };
 
@@ -90,7 +89,6 @@ TEST_CASE("replication messages: every kind survives the way") {
       REQUIRE(arrived[p].diverging.end == sent[p].diverging.end);
       REQUIRE(arrived[p].segmentBase == sent[p].segmentBase);
       REQUIRE(arrived[p].hiddenEnd == sent[p].hiddenEnd);
-      REQUIRE(arrived[p].unreportedEnd == sent[p].unreportedEnd);
       REQUIRE(arrived[p].bytes.size() == (p % 2 == 0 ? p + 1 : 0));
       if (p % 2 == 0) REQUIRE(arrived[p].bytes[p] == static_cast<uint8_t>(p));
     }

@@ -66,6 +66,28 @@ TEST_CASE("sequences must follow each other, and each of the last five batches i
   CHECK(verdict(state, batch(60, 68, 999)) == "OUT_OF_ORDER_SEQUENCE_NUMBER");  // not the same range
 }
 
+TEST_CASE("after a restore, a producer may jump ahead once") {
+  ProducerState state;
+  const auto restored = [&](const ProducerBatch& next) {
+    const auto refused = state.check(next);
+    REQUIRE(!refused);
+    return state.checkAfterRestore(next, refused.failure(), Offset(100)).errorCode();
+  };
+  state.apply(batch(10, 19, 90));
+  CHECK(restored(batch(50, 59, 100)) == Error::none);
+  CHECK(restored(batch(50, 59, 100, 3)) == Error::none);
+  CHECK(restored(batch(0, 9, 100)) == Error::outOfOrderSequenceNumber);
+  SUBCASE("but not twice") {
+    state.apply(batch(50, 59, 100));
+    CHECK(restored(batch(70, 79, 110)) == Error::outOfOrderSequenceNumber);
+  }
+  SUBCASE("nor in the transaction that the restore has aborted") {
+    state.apply(batch(20, 20, 99, 0, true));
+    state.apply(marker(100, true, 1));
+    CHECK(restored(batch(21, 21, 101, 0, true)) == Error::unknownProducerId);
+  }
+}
+
 TEST_CASE("sequences wrap from 2^31 - 1 to 0, between batches and inside one") {
   ProducerState state;
   state.apply(batch(INT32_MAX - 4, INT32_MAX, 0));

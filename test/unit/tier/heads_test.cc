@@ -103,10 +103,10 @@ TEST_CASE("tier heads: a restored topic begins above its epochs and producer ids
   TieredCluster cluster;
   metadata::TierHead head = headOf(7, 10, 100);
   head.lastEpoch = LeaderEpoch(4);
-  RestoreTopicRequest request{TieredCluster::topic("restored"), {{LeaderEpoch(2), head}}, 5000, cluster.id.topic};
-  CHECK(cluster.planner.restoreTopic(cluster.now(), request).records.empty());  // the id is taken
+  RestoreFromStoreRequest request{TieredCluster::topic("restored"), {{LeaderEpoch(2), head}}, 5000, cluster.id.topic};
+  CHECK(cluster.planner.restoreFromStore(cluster.now(), request).records.empty());  // the id is taken
   request.id = Uuid::fromHalves(9, 9);
-  cluster.commit(cluster.planner.restoreTopic(cluster.now(), request).records);
+  cluster.commit(cluster.planner.restoreFromStore(cluster.now(), request).records);
   CHECK(*cluster.image->tierHead({request.id, 0}) == head);
   CHECK(cluster.image->partition({request.id, 0})->leaderEpoch == LeaderEpoch(5));
   CHECK(cluster.image->nextProducerId() == 5000);

@@ -93,12 +93,12 @@ TEST_CASE("tier plans: compaction follows the dirty ratio and both lags") {
 TEST_CASE("tier plans: a new start keeps the object and the epoch that it lies in") {
   Manifest manifest = manifestOf(3);
   manifest.epochs = {{LeaderEpoch(1), Offset(0)}, {LeaderEpoch(4), Offset(120)}, {LeaderEpoch(5), Offset(250)}};
-  dropBelow(manifest, Offset(199));
+  dropBelow(manifest, metadata::StoredStart(Offset(199)));
   CHECK(manifest.objects.front().offsets.first == Offset(100));
   CHECK(manifest.epochs.front() == storage::EpochStart{LeaderEpoch(4), Offset(199)});
-  dropBelow(manifest, Offset(10));
+  dropBelow(manifest, metadata::StoredStart(Offset(10)));
   CHECK(manifest.start == Offset(199));
-  dropBelow(manifest, Offset(350));
+  dropBelow(manifest, metadata::StoredStart(Offset(350)));
   CHECK(manifest.objects.empty());
   CHECK(manifest.end() == Offset(350));
 }

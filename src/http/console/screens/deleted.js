@@ -31,14 +31,15 @@ const readersOf = ({ readers }) =>
 
 /** @param {{kept: Api.Deleted}} props */
 function Restore({ kept: { topic, id, kind, since_ms } }) {
-  const [{ name, keepsAll, since, partial }, bind] = useForm({ name: "", keepsAll: false, since: String(since_ms), partial: false });
+  const [{ name, replace, keepsAll, since, partial }, bind] = useForm({ name: "", replace: false, keepsAll: false, since: String(since_ms), partial: false });
   const isTopic = kind === "topic";
   /** @type {Api.Arguments<"POST /deleted/{topic}/restore">} */
-  const fields = { topic, id, partial, ...(isTopic ? { as: name || undefined, keep_all: keepsAll } : { since_ms: numberOf(since) }) };
-  const flags = isTopic ? { "--id": id, "--as": name, "--keep-all": keepsAll } : { "--since": since };
+  const fields = { topic, id, partial, ...(isTopic ? { as: name || undefined, replace, keep_all: keepsAll } : { since_ms: numberOf(since) }) };
+  const flags = isTopic ? { "--id": id, "--as": name, "--replace": replace, "--keep-all": keepsAll } : { "--since": since };
   /** @param {Plan} plan */
   const showPlan = (plan) =>
     html`<p><b>This restores ${restoredBy(plan)}.</b> ${readersOf(plan)}</p>
+      ${plan.replaced_id ? html`<p>The topic that has the name now is deleted, and can be restored in turn.</p>` : null}
       ${plan.groups_without_offsets?.length ? html`<p>The offsets of these groups were not kept: ${plan.groups_without_offsets.join(", ")}.</p>` : null}
       <${PreviewTable} columns=${PLAN_COLUMNS} rows=${plan.partitions} />`;
   /** @param {Plan} plan */
@@ -47,7 +48,9 @@ function Restore({ kept: { topic, id, kind, since_ms } }) {
     preview=${showPlan} pin=${pin} command=${mq("topic restore", [topic], { ...flags, "--partial": partial })}
     done=${(/** @type {Plan} */ plan) => `Restored ${restoredBy(plan)}.`}>
     ${isTopic
-      ? html`<${Input} wide label="Name" placeholder=${topic} ...${bind("name")} /><${Checkbox} label="Turn its retention off" ...${bind("keepsAll")} />`
+      ? html`<${Input} wide label="Name" placeholder=${topic} ...${bind("name")} />
+          <${Checkbox} label="Delete the topic that has this name now, and keep it" ...${bind("replace")} />
+          <${Checkbox} label="Turn its retention off" ...${bind("keepsAll")} />`
       : html`<${TimeInput} label="Deleted since" ...${bind("since")} />`}
     <${Checkbox} label="Restore what is left if records or offsets are missing" ...${bind("partial")} />
   <//>`;
