@@ -9,31 +9,22 @@ import tempfile
 import threading
 import time
 
-from support.bench.brokers import artifact_jars
-from support.node import MQ
-from support.pypi import environment_with
+from support.client_programs import BUILT, go_program, java_program, python_program
 from support.wire import eventually
 
 HERE = pathlib.Path(__file__).resolve().parent
-BUILT = pathlib.Path(MQ).resolve().parent / "routine-applications"
 
 
-@functools.cache
 def java():
-    classes = f"{BUILT}:{artifact_jars('kafka-streams')}/*"
-    subprocess.run(["javac", "-proc:none", "-cp", classes, "-d", BUILT, HERE / "Copy.java"], check=True, timeout=300)
-    return ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=.", "-Dlog4j2.level=WARN", "-cp", classes, "Copy"]
+    return java_program(HERE / "Copy.java")
 
 
-@functools.cache
 def python():
-    return [environment_with("routine", ["confluent-kafka==2.16.2", "aiokafka==0.15.0"]) / "bin/python", HERE / "copy_records.py"]
+    return python_program(HERE / "copy_records.py")
 
 
-@functools.cache
 def go():
-    subprocess.run(["go", "build", "-o", BUILT / "copy"], cwd=HERE / "go", check=True, timeout=900)
-    return [BUILT / "copy"]
+    return go_program(HERE / "go/main.go")
 
 
 @functools.cache
