@@ -34,6 +34,8 @@ test('released', python, args: files('run.py', '../released/released_test.py'), 
   depends: mq, timeout: 600, priority: -1)
 routine = files('run.py', '../routine/routine_test.py')
 test('routine', python, args: routine, suite: 'cluster', env: cluster_env, depends: mq, timeout: 600, is_parallel: false, priority: -2)
+restore = files('run.py', '../restore/restore_test.py')
+test('restore', python, args: restore, suite: 'cluster', env: cluster_env, depends: mq, timeout: 600, priority: -1)
 
 # `./dev test long`
 foreach name, args : {
@@ -46,6 +48,7 @@ foreach name, args : {
   'two weeks of clients': [files('run.py', 'client_state_test.py'), 'two_weeks_at_full_size'],
   'routine': [routine, 'all_operations', 'groups_of_three', 'tls_logins_and_acls', 'dedicated_controllers_and_two_disks',
     'upgrade_from_the_last_release'],
+  'restore': [restore, 'every_accident'],
   'damaged files': [files('run.py', 'damaged_files_test.py'), 'every_damage'],
   'soak': files('soak.py'),
   'a million jobs': files('../queue/million_jobs.py'),
