@@ -20,7 +20,7 @@ inline constexpr auto kMembers<LeaderStarts> =
                member<&LeaderStarts::visible>("visible"),
                member<&LeaderStarts::retained>("retained"),
                member<&LeaderStarts::hasUnreported>("has_unreported"),
-               member<&LeaderStarts::hasRetention>("has_retention"),
+               member<&LeaderStarts::isStartByRetention>("is_start_by_retention"),
                member<&LeaderStarts::isRetentionLowered>("is_retention_lowered")};
 
 namespace {
@@ -57,11 +57,15 @@ Co<std::vector<HiddenReplica>> readHiddenReplicas(admin::Context& context, std::
   co_return all;
 }
 
-Reply answerKeptBytes(Call& call) {
+Co<std::vector<HiddenReplica>> readKeptReplicas(admin::Context& context) {
   std::vector<TopicIdPartition> ids;
-  for (const auto& [id, hidden] : call.context.image().allHidden())
+  for (const auto& [id, hidden] : context.image().allHidden())
     if (hidden->isKept()) ids.push_back(id);
-  const std::vector<HiddenReplica> replicas = co_await readHiddenReplicas(call.context, std::move(ids));
+  return readHiddenReplicas(context, std::move(ids));
+}
+
+Reply answerKeptBytes(Call& call) {
+  const std::vector<HiddenReplica> replicas = co_await readKeptReplicas(call.context);
   std::map<TopicId, KeptBytes> byTopic;
   for (const HiddenReplica& one : replicas) {
     if (!one.status) continue;
@@ -99,8 +103,9 @@ Reply answerLeaderStarts(Call& call) {
   std::map<int32_t, LeaderStarts> led;
   for (const HiddenReplica& one : replicas)
     if (one.isLeader && one.status)
-      led[one.id.partition] = {one.status->storedStart,   one.status->visibleStart, one.status->retainedFrom,
-                               one.status->hasUnreported, one.status->hasRetention, one.status->isRetentionLowered};
+      led[one.id.partition] = {one.status->storedStart,        one.status->visibleStart,
+                               one.status->retainedFrom,       one.status->hasUnreported,
+                               one.status->isStartByRetention, one.status->isRetentionLowered};
   const Json notLed =
       failureJson(failure(Error::notLeaderOrFollower, "Broker {} does not serve it.", call.context.node()));
   Json rows = Json::array();
@@ -142,6 +147,14 @@ Co<std::map<DiskIndex, uint64_t>> keptBytesByDisk(admin::Context& context) {
     for (const auto& [disk, bytes] : part) all[disk] += bytes;
   }
   co_return all;
+}
+
+Co<std::map<TopicIdPartition, uint64_t>> hiddenBytesByReplica(admin::Context& context) {
+  const std::vector<HiddenReplica> replicas = co_await readKeptReplicas(context);
+  std::map<TopicIdPartition, uint64_t> bytes;
+  for (const HiddenReplica& one : replicas)
+    if (one.status) bytes[one.id] = one.status->localBytes;
+  co_return bytes;
 }
 
 Co<std::vector<std::string>> findGroupsWithKeptOffsets(Call& call, TopicId topic) {

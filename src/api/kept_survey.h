@@ -26,6 +26,7 @@ Co<KeptSurvey> surveyKept(Call& call);
 
 // The bytes of deleted topics and hidden records on each disk of this broker.
 Co<std::map<DiskIndex, uint64_t>> keptBytesByDisk(admin::Context& context);
+Co<std::map<TopicIdPartition, uint64_t>> hiddenBytesByReplica(admin::Context& context);
 
 // The groups that have offsets in a deleted topic, as far as their coordinators answer.
 Co<std::vector<std::string>> findGroupsWithKeptOffsets(Call& call, TopicId topic);
@@ -37,7 +38,7 @@ TopicId topicIdArgument(const Call& call);
 struct LeaderStarts {
   Offset stored, visible, retained;  // as in replica::HiddenStatus
   bool hasUnreported = false;
-  std::optional<bool> hasRetention = {}, isRetentionLowered = {};  // 0.10.0 does not tell them
+  std::optional<bool> isStartByRetention = {}, isRetentionLowered = {};  // 0.10.0 does not tell them
 };
 // One result for each index, from leaders that have this broker's metadata.
 Co<std::vector<Result<LeaderStarts>>> askLeaderStarts(Call& call, metadata::TopicRef topic,

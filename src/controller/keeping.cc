@@ -59,7 +59,7 @@ RecordsRestore planRecordsRestore(const metadata::Hidden* hidden, WallMs since, 
   const Offset wanted = std::min(hidden->startAt(since).value_or(visibleStart), visibleStart);
   const Offset available = std::clamp(std::max<Offset>(hidden->removeBelow, storedStart), wanted, visibleStart);
   return {wanted, available, std::clamp(retainedFrom, available, visibleStart),
-          hidden->removeBelow < available ? metadata::HiddenRemoval::retention : hidden->removal};
+          hidden->removeBelow < available ? metadata::HiddenRemoval::unordered : hidden->removal};
 }
 
 // The cut has ended a step. Otherwise a lower cut came later, and this one belongs to another history.

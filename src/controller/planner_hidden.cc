@@ -103,7 +103,7 @@ Result<Hidden> nextHidden(const Now& now, const config::BrokerSettings& settings
     if (asked.cause == HidingStep::Cause::trim) limitTrims(next);
   }
   if (asked.isRemoved) raiseRemoval(next, asked.to, HiddenRemoval::notKept);
-  raiseRemoval(next, asked.removedBelow, HiddenRemoval::retention);
+  raiseRemoval(next, asked.removedBelow, HiddenRemoval::unordered);
   joinRemovedSteps(next);
   next.removedBelow = std::clamp(asked.removedBelow, next.removedBelow, next.start);
   if (!present || next != *present) next.epoch = asked.leaderEpoch;

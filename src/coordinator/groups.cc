@@ -298,6 +298,8 @@ void Groups::commit(wire::OffsetCommitRequest asked, int16_t version, const Now&
   if (group->is(GroupType::share)) return effects.answer(std::move(answer), Error::groupIdNotFound);
   Error error = group->consumer ? group->consumer->admitCommit(asked.memberId, generation, committedPartitions(asked))
                                 : group->classic->admitCommit(asked.memberId, asked.groupInstanceId, generation, now);
+  // Java's consumer joins again in the background, and repeats a commit from before the restore in its new epoch.
+  if (error == Error::none && group->unfetched.erase(asked.memberId) > 0) error = Error::staleMemberEpoch;
   if (error != Error::none) {
     effects.answer(std::move(answer), error);
     return settle(id, effects);
@@ -322,6 +324,7 @@ void Groups::fetch(const FetchGroup& asked, bool stable, const Now& now, Answer<
   }
   if (awaitsRestoredOffsets(asked.groupId, now.image))
     return effects.answer(std::move(answer), Error::coordinatorLoadInProgress);
+  if (group != nullptr && asked.memberId) group->unfetched.erase(*asked.memberId);
   // An offset of another topic that had the name before is none.
   auto isCurrent = [&](std::string_view name, const CommittedOffsets::Topic& topic) {
     auto known = now.image.topic(name);

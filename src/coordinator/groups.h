@@ -154,6 +154,7 @@ class Groups final : public StateMachine {
     std::unique_ptr<ConsumerGroup> consumer;  // null: it is not; also a share or streams group
     CommittedOffsets offsets;
     std::unique_ptr<Rewind> lastRewind;
+    std::set<std::string> unfetched;  // members that a restore has removed, until they fetch offsets or commit
     void noteRewind(const wire::OffsetCommitRequest& asked, const wire::OffsetCommitResponse& response, WallMs now);
     bool isEmpty() const { return consumer ? consumer->isEmpty() : classic->isEmpty(); }
     bool is(GroupType type) const { return consumer && consumer->type() == type; }

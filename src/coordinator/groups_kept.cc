@@ -73,6 +73,10 @@ std::optional<std::string> Groups::restoredTopicOfMembers(const std::string& id,
 // All of them, because a classic group stores its members only when it is stable or empty.
 void Groups::removeMembers(const std::string& id, const std::string& restoredTopic, const Now& now, Effects& effects) {
   Group& group = groups_.at(id);
+  if (group.consumer) {
+    const std::vector<std::string> ids = group.consumer->memberIds();
+    group.unfetched = {ids.begin(), ids.end()};
+  }
   wire::LeaveGroupRequest::MemberIdentity member;
   member.groupInstanceId.reset();
   member.reason = fmt::format("topic {} was restored", restoredTopic);

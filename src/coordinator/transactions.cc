@@ -25,6 +25,17 @@ bool isForgettable(const Transaction& transaction) {
          transaction.state == State::completeAbort;
 }
 
+// What it wrote before the restore is aborted, or lies in another topic of that name. The time of a restore is the
+// controller's, and counts only once this clock is near it.
+bool isCutByRestore(const Transaction& transaction, const Now& now) {
+  constexpr int64_t kClockSkewMs = 5000;
+  return transaction.state == State::ongoing &&
+         std::ranges::any_of(transaction.partitions, [&](const TopicPartition& name) {
+           const metadata::TopicRef topic = now.image.topic(name.topic);
+           return topic && transaction.updated < topic->restored && topic->restored <= now.wall + kClockSkewMs;
+         });
+}
+
 // EndTxn is answered before its markers are written, so the producer may have begun its next transaction.
 bool isAheadOfMarkers(const Transaction& transaction, const ProducerEpoch& producer) {
   if (!transaction.isEnding()) return false;
@@ -148,6 +159,7 @@ void Transactions::add(Add asked, const Now& now, Answer<Left> answer, Effects& 
   auto after = added(before, asked, now);
   if (!after) return effects.answer(std::move(answer), after.failure());
   if (*after != before) {
+    if (isCutByRestore(before, now)) after->updated = before.updated;  // so that its commit is still refused
     LogRecord record = transactionRecord(asked.id, *after);
     // The records that end the transaction have a few more fields, and must fit too.
     if (Error error = effects.admit(record.sizeBytes() + kEndFieldsBytes, Error::unknownServerError);
@@ -232,7 +244,10 @@ void Transactions::end(const End& asked, const Now& now, Answer<GivenProducer> a
 
   bool begins = false;  // aborts a transaction in which nothing was written that the coordinator heard of
   switch (before.state) {
-    case State::ongoing: break;
+    case State::ongoing:
+      if (!asked.commits || !isCutByRestore(before, now)) break;
+      // After either error, a client aborts and goes on.
+      return effects.answer(std::move(answer), bumps ? Error::transactionAbortable : Error::unknownProducerId);
     case State::prepareCommit:
     case State::prepareAbort: {
       bool agrees = asked.commits == (before.state == State::prepareCommit);

@@ -88,10 +88,11 @@ inline constexpr ApiErrors kOfTransaction = kOfCoordinator.with(
 inline constexpr ApiErrors kInitProducerId =
     kOfTransaction.with({clusterAuthorizationFailed, invalidTransactionTimeout})
         .since(4, producerFenced, invalidProducerEpoch);
-inline constexpr ApiErrors kEndTxn =
+inline constexpr ApiErrors kOfOpenTransaction =
     kOfTransaction.since(2, producerFenced, invalidProducerEpoch).since(4, transactionAbortable, invalidTxnState);
-inline constexpr ApiErrors kAddOffsetsToTxn = kEndTxn.with({groupAuthorizationFailed});
-inline constexpr ApiErrors kAddPartitionsToTxn = kEndTxn.with(
+inline constexpr ApiErrors kEndTxn = kOfOpenTransaction.with({unknownProducerId});
+inline constexpr ApiErrors kAddOffsetsToTxn = kOfOpenTransaction.with({groupAuthorizationFailed});
+inline constexpr ApiErrors kAddPartitionsToTxn = kOfOpenTransaction.with(
     {clusterAuthorizationFailed, topicAuthorizationFailed, unknownTopicOrPartition, operationNotAttempted});
 inline constexpr ApiErrors kTxnOffsetCommit =
     kOfCommit.with({transactionalIdAuthorizationFailed, invalidProducerIdMapping, invalidProducerEpoch})

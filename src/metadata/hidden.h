@@ -62,7 +62,7 @@ enum class HiddenRemoval : int8_t {
   space,       // a broker needed the disk space
   notKept,     // the leader has removed them by itself
   laterTrims,  // see kTrimsKept
-  retention,   // it would have deleted them anyway
+  unordered,   // the leader has removed them without a report, as retention does
 };
 
 // The leader that deleted had this leader epoch in its log. Logs are equal up to the end of an epoch that both have, so

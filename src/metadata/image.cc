@@ -108,7 +108,8 @@ void listKept(Delta& delta, const Image& before, const Image& after, const std::
 }
 
 void addRecordsOf(const Topic& topic, std::vector<Record>& records) {
-  records.push_back(TopicRecord{topic.id, topic.name, topic.created.value(), topic.idRefusedUntil.value(), {}});
+  records.push_back(TopicRecord{topic.id, topic.name, topic.created.value(), topic.idRefusedUntil.value(),
+                                topic.restored.value(), topic.formerName});
   for (size_t first = 0; first < topic.partitions.size(); first += kPartitionsPerRecord) {
     PartitionsRecord partitions;
     partitions.topicId = topic.id;
@@ -251,6 +252,8 @@ class Applier {
     topic->id = record.topicId;
     topic->name = record.name;
     topic->created = WallMs(record.created);
+    topic->restored = WallMs(record.restored);
+    topic->formerName = record.formerName;
     topic->idRefusedUntil = WallMs(record.idRefusedUntil);
     forgetKept(record.topicId);
     if (std::string name = metricName(record.name); name.find('_') != name.npos)

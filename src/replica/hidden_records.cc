@@ -154,6 +154,9 @@ HiddenStatus HiddenRecords::status() const {
   const metadata::TierHead& head = *replica_.tierHead();
   const metadata::StoredStart stored = replica_.storedStart();
   const metadata::Retention removing = replica_.removingRetention();
+  const uint64_t bytes = std::max(replica_.sizeBytes(), static_cast<uint64_t>(head.bytes));
+  const bool isAtSizeLimit =
+      replica_.settings_.cleanup.deletes && removing.bytes >= 0 && std::cmp_greater_equal(bytes, removing.bytes);
   HiddenStatus status{
       .storedStart = stored,
       .visibleStart = replica_.logStart(),
@@ -161,7 +164,8 @@ HiddenStatus HiddenRecords::status() const {
       .localBytes = localBytes(),
       .tieredBytes = bytesOfPart(static_cast<uint64_t>(head.bytes), {head.start, head.end}, {stored, end()}),
       .hasUnreported = reportableEnd() > Offset(0),
-      .hasRetention = replica_.settings_.cleanup.deletes && removing != metadata::Retention(),
+      .isStartByRetention =
+          isAtSizeLimit || (replica_.log_ && storage::lastRunsOf(*replica_.log_).retentionEnd >= stored),
       .isRetentionLowered =
           removing != controller::retentionOf(replica_.settings_) || !replica_.settings_.retentionPolicy.empty()};
   if (!leads() || !replica_.settings_.cleanup.deletes || stored >= status.visibleStart) return status;

@@ -23,8 +23,8 @@ struct HiddenStatus {
   Offset retainedFrom;  // of a leader: the present retention would delete the records below it again after a restore
   uint64_t localBytes = 0, tieredBytes = 0;  // of the hidden records; estimated where a segment also has others
   bool hasUnreported = false;  // of a leader: visible records were removed, and the metadata does not show that yet
-  bool hasRetention = false;   // it can remove records now
-  bool isRetentionLowered = false;  // the present one is shorter than that, or is a plugin's
+  bool isStartByRetention = false;  // it is certain that retention leaves nothing below the stored start
+  bool isRetentionLowered = false;  // the present one is shorter than the one that removes, or is a plugin's
 };
 
 // A local segment that has only hidden records.

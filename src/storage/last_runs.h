@@ -30,6 +30,7 @@ struct CompactionRun {
 
 struct LastRuns {
   std::optional<DeletionRun> deletion;
+  Offset retentionEnd{0};  // retention has removed the records below it, hidden ones too
   std::optional<CompactionRun> compaction;
   std::string compactionFailure;  // why compaction has stopped; empty: it has not
 
@@ -44,6 +45,7 @@ struct LastRuns {
 
 const LastRuns& lastRunsOf(Log& log);
 void noteDeletion(Log& log, const std::optional<DeletionRun>& run);  // that has only hidden records, or was taken back
+void noteRetention(Log& log, Offset end);                            // of tiered records
 // `start` is the end of one of the segments.
 DeletionRun retentionRunOf(std::span<const SegmentInfo> segments, RetentionRules rules, Offset start);
 

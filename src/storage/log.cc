@@ -187,6 +187,7 @@ void Log::refreshMetrics() {
 }
 
 const LastRuns& lastRunsOf(Log& log) { return log.parts().lastRuns; }
+void noteRetention(Log& log, Offset end) { log.parts().lastRuns.retentionEnd = end; }
 void noteDeletion(Log& log, const std::optional<DeletionRun>& run) { log.parts().lastRuns.deletion = run; }
 
 }  // namespace mq::storage

@@ -348,9 +348,8 @@ Result<std::optional<Duplicate>> LogAppender::checkProducer(const ProducerBatch&
                    "the batch of producer {} before sequence {} has not arrived: resend the unacknowledged batches",
                    batch.producer, batch.firstSequence);
   }
-  // Under KIP-890 each transaction begins with sequence 0, so a jump would store only the second half of one.
-  if (!duplicate && request.restoredEpoch > LeaderEpoch(0) &&
-      (isFenced || !request.startsAtSequenceZero || !batch.transactional)) {
+  // Under KIP-890 each transaction has a new epoch and begins with sequence 0, so it needs no exception.
+  if (!duplicate && request.restoredEpoch > LeaderEpoch(0) && !(request.startsAtSequenceZero && batch.transactional)) {
     const Offset deletedEnd = startFrom(epochs_.entries(), request.restoredEpoch).value_or(next_);
     return producers_.checkAfterRestore(batch, duplicate.failure(), deletedEnd);
   }

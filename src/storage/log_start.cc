@@ -326,6 +326,7 @@ void LogStart::enforceRetention() {
   }
   log_.home->shard.log().info("retention", "{}: log start moves from {} to {}", log_.name, start_, start);
   if (start > hiddenEnd_) log_.lastRuns.deletion = retentionRunOf(segments, rules, start);
+  if (!log_.settings().remoteStorage) log_.lastRuns.retentionEnd = start;
   advanceStart(start, {});
 }
 

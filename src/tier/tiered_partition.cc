@@ -196,6 +196,7 @@ void TieredPartition::applyRetention(storage::Log& log) {
   if (decision.start <= start && partition_->hidden().mayHideByRetention()) return hideExpired(log);
   if (decision.start <= start || (decision.rollsActive && !log.roll())) return;
   shard_.log().info("retention", "{}: log start moves from {} to {}", partition_->name(), start, decision.start);
+  storage::noteRetention(log, decision.start);
   isMovingStart_ = true;
   HeadProposer::Change change{partition_->id(), epoch_, {.manifest = {}, .start = decision.start}, true};
   tasks_.add(unlessSettingsChange(context_.proposer.propose(std::move(change))).then([this](const Result<void>& moved) {

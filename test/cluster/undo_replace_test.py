@@ -69,6 +69,16 @@ def test_all_topics_since_a_time_return_to_their_first_owner_however_often_that_
         assert read(node, "again", "twice") == ["first"] * 2 and "earlier" not in node.mq("topic", "list").stdout
 
 
+def test_a_time_takes_back_a_mistaken_replacement():
+    with Node(*FAST) as node:
+        write(node, "t", "obsolete")
+        recreate(node, "t", "good")
+        time.sleep(0.01)
+        since = ("--all", "--since", str(int(time.time() * 1000)), "--replace")
+        assert restore(node, "t", "--replace").returncode == 0
+        assert [restore(node, *since).returncode for _ in range(2)] == [0, NOTHING] and read(node, "t") == ["good"]
+
+
 def test_one_refusal_does_not_hold_up_the_other_topics():
     with Node(*FAST) as node:
         for topic in "a", "z":

@@ -9,6 +9,7 @@ from support.api_users import api_of, cluster_with_users, login_of
 from support.disk_clusters import create_on, two_brokers
 from support.erasure import has_bytes
 from support.links import create_link, target_node, wait_copied
+from support.moved_clock import MovedClock
 from support.node import Node
 from support.previews import agree
 from support.quorum import Quorum
@@ -178,7 +179,9 @@ def test_a_link_is_not_promoted_without_the_records_that_its_source_has_restored
         wait_copied(source, target, "t")
         restore(source, "t", "--since", "-10m")
         append(source, "t", COUNT, COUNT + 10)
-        assert eventually(lambda: "mq link copy-anew t" in target.mq("link", "status", "old", check=False).stdout, WITHIN)
+        assert target.stop() == 0
+        target.start()
+        assert eventually(lambda: "mq link copy-anew t" in target.mq("link", "status", "old", check=False).stderr, WITHIN)
         for words in ("verify", "t"), ("promote", "t", "--unfenced", "--yes"):
             result = target.mq("link", *words, check=False)
             assert result.returncode != 0 and "offsets 0 to 89" in result.stdout + result.stderr, result
@@ -202,16 +205,32 @@ def test_a_topic_returns_with_its_lowered_retention_and_the_records_that_this_hi
         assert_reads(node, "t")
 
 
-def test_what_ordinary_retention_takes_is_not_missing():
-    with Node(*FAST) as node:
-        filled(node, "t", "retention.bytes=15000")
-        trim(node, "t", COUNT)
-        append(node, "t", COUNT, COUNT + 80)
+@pytest.mark.parametrize("limit", ["size", "time"])
+def test_what_ordinary_retention_takes_is_not_missing(limit):
+    with Node(*FAST, start=False) as node:
+        clock = MovedClock(node)
+        node.start().mq("topic", "create", "t", "-c", "retention.bytes=15000" if limit == "size" else "retention.ms=2h", "-c", SMALL[0], "-c", SMALL[1])
+        append(node, "t", 0, 50)
+        for offset in range(50, COUNT + 80, 10):
+            if offset == COUNT:
+                trim(node, "t", COUNT)
+            send(node, "t", batch([value(n) for n in range(offset, offset + 10)], now_ms()))
+        clock.advance(90)
         assert eventually(lambda: not has_bytes(node.data, value(0), but="journal"), WITHIN)
         assert "retention has meanwhile passed" in restore(node, "t", "--since", "-10m").stderr
         [start] = starts(node, "t")
         assert 0 < start < COUNT
         assert_reads(node, "t", start, COUNT + 80)
+
+
+def test_records_that_went_with_the_tiered_store_do_not_pass_for_expired():
+    with DirectoryStore() as store, Node(*store.arguments, *FAST) as node:
+        filled(node, "t", *IN_STORE)
+        wait_tiered(node, "t")
+        trim(node, "t", COUNT)
+        node.mq("topic", "alter", "t", "-c", "remote.storage.enable=false", "-c", "remote.log.delete.on.disable=true", "--yes")
+        assert eventually(lambda: not store.files("*.log"), WITHIN)
+        assert "are gone" in refusal(node, CONFLICT, "topic", "restore", "t", "--since", "-10m")
 
 
 def test_restores_after_a_move_and_with_a_broker_down():

@@ -17,7 +17,7 @@ from support.wire import eventually
 
 FAST = settings(offsets_topic_num_partitions=1, transaction_state_log_num_partitions=1, shards=2, log_retention_check_interval_ms=100,
                 log_segment_delete_delay_ms=0)
-CONFLICT, LOAD_IN_PROGRESS = 6, 14
+CONFLICT, LOAD_IN_PROGRESS, UNKNOWN_PRODUCER_ID = 6, 14, 59
 
 
 def create(client, topic, partitions=1):
@@ -95,6 +95,17 @@ def test_a_transaction_that_a_restore_has_aborted_gets_no_second_half():
         producer.init()
         assert producer.add("t", [0]) == 0 and producer.write("t", 0, [b"again"]) == 0 and producer.end(True) == 0
         assert eventually(lambda: settled(node, [("t", 0)]), WITHIN) and visible(node, "t", 0) == [b"again"]
+
+
+def test_a_transaction_that_has_written_to_a_replaced_topic_cannot_commit():
+    with Node(*FAST) as node:
+        node.mq("topic", "create", "t")
+        node.mq("topic", "delete", "t", "--yes")
+        node.mq("topic", "create", "t")
+        producer = Producer(node, "x").init()
+        assert producer.add("t", [0]) == 0 and producer.write("t", 0, [b"debit"]) == 0
+        node.mq("topic", "restore", "t", "--replace")
+        assert producer.end(True) == UNKNOWN_PRODUCER_ID and producer.end(False) == 0
 
 
 def test_a_fetch_session_does_not_follow_its_topic_to_another_name():

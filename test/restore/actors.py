@@ -112,25 +112,40 @@ class Aiokafka(Actor):
     def act(self, verb, kind):
         asyncio.run(self.consume() if verb == "consume" else self.produce(kind == "transactional"))
 
-    async def produce(self, is_transactional):
-        producer, result = aiokafka.AIOKafkaProducer(bootstrap_servers=BROKERS, client_id=self.name, enable_idempotence=True,
-                                                     transactional_id=self.name if is_transactional else None), []
+    async def start_producer(self, is_transactional):
+        self.is_cut = False
+        producer = aiokafka.AIOKafkaProducer(bootstrap_servers=BROKERS, client_id=self.name, enable_idempotence=True,
+                                             transactional_id=self.name if is_transactional else None)
         await producer.start()
+        return producer
+
+    async def produce(self, is_transactional):
+        producer, result = await self.start_producer(is_transactional), []
         while True:
             self.say("done", *result)
             verb, *values = await asyncio.to_thread(self.commands.get)
             result = []
             if verb == "write":
-                result = await asyncio.gather(*(self.write(producer, value) for value in values))
+                sends = (producer.send_and_wait(TOPIC, value.encode(), value.encode(), int(value[0])) for value in values)
+                result = [getattr(sent, "offset", sent) for sent in await asyncio.gather(*map(self.attempt, sends))]
+            elif verb == "commit":
+                result = ["failed"] if await self.attempt(producer.commit_transaction()) else []
+            elif verb == "abort" and self.is_cut:
+                await producer.client.close()
+                producer = await self.start_producer(is_transactional)
             else:
                 await getattr(producer, f"{verb}_transaction")()
 
-    async def write(self, producer, value):
-        """The library has no class of fatal errors, so every error is one unless it is retriable."""
+    async def attempt(self, call):
+        """The library has no class of fatal errors, so every error is one unless it is retriable or a restore has cut the transaction."""
+        if self.is_cut:
+            call.close()
+            return "failed"
         try:
-            return (await producer.send_and_wait(TOPIC, value.encode(), value.encode(), int(value[0]))).offset
+            return await call
         except aiokafka.errors.KafkaError as error:
-            if not error.retriable:
+            self.is_cut |= isinstance(error, aiokafka.errors.UnknownProducerId)
+            if not error.retriable and not self.is_cut:
                 raise
             self.say("error", repr(error))
             return "failed"

@@ -23,8 +23,8 @@ def now():
     return datetime.datetime.now(datetime.UTC).isoformat(timespec="milliseconds")
 
 
-def delete_and_create(scene, **options):
-    with scene.accident(**options):
+def delete_and_create(scene):
+    with scene.accident():
         scene.cluster.mq("topic", "delete", scene.topic, "--yes")
         scene.cluster.create(scene.topic, partitions=2)
 
@@ -39,13 +39,6 @@ def replace_and_take_back(libraries, habits):
         delete_and_create(scene)
         replace(scene, "the swap", ORIGINAL)
         replace(scene, "the swap back", NAMESAKE)
-
-
-def transactions_at_the_accident(libraries, habits):
-    """Their markers reach partitions of the namesake that have none of their records."""
-    with Quorum(3, *QUICK) as cluster, Scene(cluster, "orders", libraries, habits) as scene:
-        delete_and_create(scene, habits=habits)
-        replace(scene, "the swap", ORIGINAL)
 
 
 def two_commands(libraries, habits):
@@ -111,7 +104,7 @@ def test_no_write_reaches_a_topic_that_was_restored_under_another_name():
 
 
 @pytest.mark.parametrize("library", LIBRARIES)
-@pytest.mark.parametrize("story", [replace_and_take_back, transactions_at_the_accident, two_commands, automatic_creation, prune,
+@pytest.mark.parametrize("story", [replace_and_take_back, two_commands, automatic_creation, prune,
                                    streams_reset, another_name])
 def every_accident(story, library):
     story([library], HABITS)

@@ -208,13 +208,13 @@ class Scene:
     # --- the steps of a test
 
     @contextlib.contextmanager
-    def accident(self, habits=("idempotent", "open")):
-        """The body deletes the topic, and a namesake follows. Producers of other habits wait meanwhile.
+    def accident(self):
+        """The body deletes the topic, and a namesake follows. Most producers wait meanwhile.
 
         The groups then get to a position in the namesake that lies between their offset in the original and its end.
         So a member that keeps this position after the restore skips records.
         """
-        with self.change("the accident", NAMESAKE, self.with_habits(habits), is_accident=True):
+        with self.change("the accident", NAMESAKE, self.with_habits(["idempotent", "open"]), is_accident=True):
             yield
         self.write([one for one in self.producers if not one.habit.sleeps])
         self.fill(50)

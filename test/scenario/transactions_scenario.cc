@@ -3,6 +3,7 @@
 //
 //   settings KEY=MS ...         timeout-max, abort-every, id-expiration, forget-every
 //   level N                     finalized transaction.version
+//   restored TOPIC [MS]         the topic is restored now, by a controller whose clock is so far ahead
 //   ids none|FIRST              fresh producer ids are refused, or begin there
 //   init ID [timeout=MS] [id=P epoch=E]
 //   add ID id=P epoch=E [v=N] TOPIC-PARTITION ...        AddPartitionsToTxn, or with v=2 a batch
@@ -138,6 +139,7 @@ class TransactionsWorld {
     const std::string& verb = command.verb;
     if (verb == "settings") return set(command);
     if (verb == "level") return setLevel(static_cast<int16_t>(numberOf(command.word(0))));
+    if (verb == "restored") return restore(command);
     if (verb == "ids") return setIds(command.word(0));
     if (verb == "pass") return pass(durationOf(command.word(0)));
     if (verb == "list") return list(command);
@@ -193,6 +195,15 @@ class TransactionsWorld {
         MQ_CHECK(false, name);
     }
     transactions_->loaded(now());
+  }
+
+  void restore(const Command& command) {
+    const WallMs at = now().wall + (command.plain.size() > 1 ? numberOf(command.word(1)) : 0);
+    const Uuid id = random_.uuid();
+    const std::vector<metadata::Record> records = {
+        metadata::TopicRecord{.topicId = id, .name = command.word(0), .restored = at.value()},
+        metadata::PartitionsRecord{id, 0, {{}}, {}}};
+    image_ = metadata::apply(image_, records, ++entry_, 1).image;
   }
 
   void setLevel(int16_t level) {

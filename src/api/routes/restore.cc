@@ -85,6 +85,7 @@ std::string whyRemoved(metadata::HiddenRemoval removal) {
     case metadata::HiddenRemoval::space: return "a broker needed their disk space";
     case metadata::HiddenRemoval::laterTrims:
       return fmt::format("a partition keeps only its last {} trims", metadata::kTrimsKept);
+    case metadata::HiddenRemoval::unordered: return "they were not kept, or retention has passed them";
     default: return "they were not kept";
   }
 }
@@ -102,7 +103,7 @@ RestoredRow plannedRow(const metadata::Image& image, const TopicIdPartition& id,
     losses.push_back(fmt::format("records below offset {} are gone, because they were not kept", starts->stored));
     expired.first = plan.available;
   } else if (plan.wanted < plan.available &&
-             (plan.removal != metadata::HiddenRemoval::retention || !starts->hasRetention.value_or(false))) {
+             (plan.removal != metadata::HiddenRemoval::unordered || !starts->isStartByRetention.value_or(false))) {
     losses.push_back(fmt::format("the offsets {} to {} are gone, because {}", plan.wanted, plan.available - 1,
                                  whyRemoved(plan.removal)));
     expired.first = plan.available;
@@ -209,7 +210,7 @@ std::string whyDeletionsAreUnknown(Call& call, const metadata::Topic& topic, Wal
 // have gone on, which is no failure.
 bool servesFrom(const LeaderStarts& starts, Offset restored) {
   return starts.visible <= restored ||
-         (starts.visible == starts.stored && !starts.hasUnreported && starts.hasRetention.value_or(false));
+         (starts.visible == starts.stored && !starts.hasUnreported && starts.isStartByRetention.value_or(false));
 }
 
 Co<Result<void>> confirmStarts(Call& call, metadata::TopicRef topic, RestoredRows rows) {
@@ -396,23 +397,29 @@ Failure ambiguousName(const Call& call, const std::vector<Kept>& topics) {
                  topics.size(), quoteShort(call.text("topic")), monitor::someOf(std::move(choices)));
 }
 
-// With a time, the topic that had the name then returns. If that one is back already, a repeated request must not
-// exchange it for its namesake again.
+// With a time, the topic that had the name then returns, or else the oldest. If that one is back already, a repeated
+// request must not exchange it for its namesake again.
 Reply restoreChosenTopic(Call& call, std::vector<Kept> topics) {
   if (!call.has("since_ms")) {
     if (topics.size() > 1) co_return ambiguousName(call, topics);
     co_return co_await restoreKeptTopic(call, topics.front().id);
   }
-  std::erase_if(topics, [since = WallMs(call.integer("since_ms"))](const Kept& kept) { return kept.last < since; });
+  const WallMs since(call.integer("since_ms"));
+  std::erase_if(topics, [since](const Kept& kept) { return kept.last < since; });
   if (topics.empty())
     co_return failure(Error::resourceNotFound, "The topic {} was deleted before that time.",
                       quoteShort(call.text("topic")));
   const metadata::Image& image = call.context.image();
-  const auto createdAt = [&](const Kept& kept) { return image.keptTopic(kept.id)->topic->created; };
-  const auto first = std::ranges::min_element(topics, {}, createdAt);
+  const auto rankOf = [&](const metadata::Topic& topic) {
+    return std::pair(std::max(topic.created, topic.restored) > since, topic.created);
+  };
+  const auto rankOfKept = [&](const Kept& kept) { return rankOf(*image.keptTopic(kept.id)->topic); };
+  const auto first = std::ranges::min_element(topics, {}, rankOfKept);
   const metadata::TopicRef live = image.topic(first->name);
-  if (live && !call.has("as") && live->created < createdAt(*first))
-    co_return failure(Error::resourceNotFound, "The topic {} is the one that had this name first.",
+  const bool wasNamedLater = rankOfKept(*first).first;
+  if (live && !call.has("as") && (rankOf(*live) < rankOfKept(*first) || (wasNamedLater && live->restored > since)))
+    co_return failure(Error::resourceNotFound,
+                      "The topic {} has its name back already. To choose another one, pass its id.",
                       quoteShort(live->name));
   co_return co_await restoreKeptTopic(call, first->id);
 }

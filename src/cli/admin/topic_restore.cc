@@ -75,6 +75,8 @@ OutputJson callRestore(RouteClient& routes, OutputJson request, bool isDryRun) {
     case Error::topicDeletionDisabled:
     case Error::offsetOutOfRange: fail(exitConflict, "{}", message);
     case Error::topicAlreadyExists:
+      if (request.contains("replace"))
+        fail(exitConflict, "{} The controller runs a release without --replace.", message);
       fail(exitConflict,
            "{} Pass --replace to exchange it for the deleted topic, --as NAME to have both, or --since TIME for "
            "records of the present one.",

@@ -92,6 +92,8 @@ void fill(Request& request, wire::ProduceResponse::PartitionProduceResponse& int
     return;
   }
   fill(into, result.failure());
+  // Without a log start, Java's producer repeats the batch until it times out.
+  if (result.failure().error == Error::unknownProducerId) into.logStartOffset = 0;
   for (record::RecordError& record : outcome.recordErrors) {
     into.recordErrors.push_back({.batchIndex = record.index, .batchIndexErrorMessage = std::move(record.message)});
   }
