@@ -294,7 +294,7 @@ Co<void> PartitionCopy::takeFetched(FetchPosition asked, WallMs askedAt, const F
   }
   if (phase_ == Phase::waiting && Offset(fetched.highWatermark) >= end) co_return co_await beginOverlapCheck();
   if (phase_ == Phase::waiting || (phase_ == Phase::comparing && !checkOverlap(records))) co_return;
-  if (fetched.logStartOffset >= 0 && Offset(fetched.logStartOffset) < sourceStart_) hasSourceStartFallen_ = true;
+  knowsSourceStart_ = fetched.logStartOffset >= 0;
   sourceStart_ = Offset(fetched.logStartOffset);
   if (!isFollowing() || Offset(fetched.highWatermark) <= end) co_return succeed();
 
@@ -580,7 +580,7 @@ PartitionStatus PartitionCopy::status() {
     status.detail = fmt::format("the source sends no records for the offsets [{}, {})", status.logEnd,
                                 status.sourceEnd.value_or(status.logEnd));
   }
-  if (problem_ == Problem::none && isFollowing() && hasSourceStartFallen_ && sourceStart_ < status.logStart) {
+  if (problem_ == Problem::none && isFollowing() && knowsSourceStart_ && sourceStart_ < status.logStart) {
     status.problem = Problem::sourceError;
     status.detail = lacksSourceRecords(name().topic, {sourceStart_, status.logStart});
   }

@@ -134,8 +134,8 @@ class PartitionCopy {
   int32_t sourceLeader_ = -1;
   LeaderEpoch sourceEpoch_ = kNoLeaderEpoch;
   Offset sourceStart_{0};
-  bool hasSourceStartFallen_ = false;  // as after a restore there
-  Offset gapEnd_{-1};                  // while it is overtaken
+  bool knowsSourceStart_ = false;
+  Offset gapEnd_{-1};  // while it is overtaken
 
   Buffer lastHeader_;
   bool sourceLacksLastEpoch_ = false;
