@@ -146,7 +146,8 @@ class Compaction {
     uint64_t merged = 0;
     for (const auto& [object, chunks] : sources_) {
       const bool hasHidden = pending_.first < manifest_.hiddenEnd;  // their removal must free the object
-      if (!passes_->output.empty() && (hasHidden || merged + object.bytes > rules_.mergedBytesMax)) {
+      if (hasHidden ? pending_.first < pending_.end
+                    : !passes_->output.empty() && merged + object.bytes > rules_.mergedBytesMax) {
         if (Result<void> stored = co_await storePending(); !stored) co_return stored;
       }
       merged = (passes_->output.empty() ? 0 : merged) + object.bytes;
