@@ -18,25 +18,28 @@ struct OwnCopy {
   int32_t partition = 0;
   uint64_t bytes = 0;
   std::string path;  // of its disk
+  bool isCordoned = false;
 };
 
 }  // namespace
 
 template <>
-inline constexpr auto kMembers<OwnCopy> =
-    std::array{member<&OwnCopy::topicId>("id"), member<&OwnCopy::partition>("partition"),
-               member<&OwnCopy::bytes>("bytes"), member<&OwnCopy::path>("path")};
+inline constexpr auto kMembers<OwnCopy> = std::array{
+    member<&OwnCopy::topicId>("id"), member<&OwnCopy::partition>("partition"), member<&OwnCopy::bytes>("bytes"),
+    member<&OwnCopy::path>("path"), member<&OwnCopy::isCordoned>("cordoned")};
 
 namespace {
 
 constexpr std::string_view kOwnCopiesRoute = "deleted.own-copies";
 
 Reply answerOwnCopies(Call& call) {
-  std::map<DiskIndex, std::string> paths;
-  for (const storage::DiskStatus& disk : call.context.disks().status()) paths[disk.index] = disk.path;
+  std::map<DiskIndex, storage::DiskStatus> disks;
+  for (const storage::DiskStatus& disk : call.context.disks().status()) disks[disk.index] = disk;
   std::vector<OwnCopy> copies;
   for (const storage::KeptLogInfo& log : call.context.disks().keptLogs())
-    if (!log.isLeaving) copies.push_back({log.id.topic.toString(), log.id.partition, log.bytes, paths[log.disk]});
+    if (!log.isLeaving)
+      copies.push_back(
+          {log.id.topic.toString(), log.id.partition, log.bytes, disks[log.disk].path, disks[log.disk].isCordoned});
   co_return Json{{"items", encoded(copies)}};
 }
 
@@ -68,7 +71,8 @@ class CopySurvey {
       };
       const auto stays = [&](NodeId node) {
         const bool isDecommissioned = controller::isDrained(image, node) && image.replicaCount(node) == 0;
-        return !leaving_.contains(node) && !isDecommissioned && find(node, id) != nullptr;
+        return !leaving_.contains(node) && !isDecommissioned && find(node, id) != nullptr &&
+               !find(node, id)->isCordoned;
       };
       const metadata::Partition& partition = *deleted.partition(index);
       if (std::ranges::none_of(partition.replicas, leaves)) continue;

@@ -14,7 +14,9 @@ struct LostCopies {
   std::vector<std::string> warnings;  // of the topics that keep another copy
   std::string refusal;                // of those that do not; empty: there are none
 
-  Result<void> check() const { return refusal.empty() ? Result<void>() : Failure(Error::policyViolation, refusal); }
+  Result<void> check() const {
+    return refusal.empty() ? Result<void>() : Failure(Error::operationNotAttempted, refusal);
+  }
 };
 
 // With `path`, only that disk of the brokers leaves.

@@ -41,7 +41,7 @@ def test_a_quota_evicts_as_much_as_the_writes_need():
             node.mq("topic", "delete", topic, "--yes")
         node.mq("topic", "create", "new", "-c", "compression.type=producer")
         node.mq("produce", "new", input=f"{'x' * 500_000}\n" * 44)
-        assert rows(node, "cluster", "events", "--kind", "kept-evicted", "-t", "a")
+        assert eventually(lambda: rows(node, "cluster", "events", "--kind", "kept-evicted", "-t", "a", check=False), WITHIN)
         assert [row["end"] for row in rows(node, "topic", "restore", "c")] == [20]
 
 
@@ -63,6 +63,7 @@ def test_a_broker_does_not_leave_with_the_last_copy():
         node.mq("topic", "delete", "orders", "--yes")
         assert "(orders) stay on broker 3" in node.mq("broker", "decommission", "3", "--yes").stderr
         node.mq("broker", "check-empty", "3")
+        node.mq("broker", "drain", "2")
         for words in ("check-empty", "2", "3"), ("decommission", "2", "--yes"):
             refused = node.mq("broker", *words, check=False)
             assert refused.returncode == CONFLICT and "last copies of 1 deleted topic (orders)" in refused.stderr, refused
@@ -71,11 +72,16 @@ def test_a_broker_does_not_leave_with_the_last_copy():
 
 
 def test_a_disk_is_not_drained_with_the_last_copy():
-    with disk_node(2, *SMALL, faults=False) as node:
-        node.mq("produce", "orders", "--create", input="precious\n")
-        disk = node.disks.holding("orders-0")
+    with two_brokers(2) as cluster:
+        node = cluster[2]
+        place(node, "orders", [2, 3])
+        node.mq("produce", "orders", input="precious\n")
+        cluster.wait_in_sync("orders", WITHIN, replicas=2)
+        first, last = (cluster[number].disks.holding("orders-0").path for number in (2, 3))
         node.mq("topic", "delete", "orders", "--yes")
-        refused = node.mq("disk", "drain", "1", disk.path, "--yes", check=False)
+        assert eventually(lambda: all(row["kept"] for row in rows(node, "disk", "list") if row["path"] in (first, last)), WITHIN)
+        assert "(orders) stay on" in node.mq("disk", "drain", "2", first).stderr
+        refused = node.mq("disk", "drain", "3", last, check=False)
         assert refused.returncode == CONFLICT and "(orders)" in refused.stderr, refused
         node.mq("topic", "restore", "orders")
-        node.mq("disk", "drain", "1", disk.path, "--yes", "--wait", "60")
+        node.mq("disk", "drain", "3", last, "--wait", "60")

@@ -205,6 +205,8 @@ Co<Result<DiskMoves>> drainPlanOf(Call& call, admin::DiskLayout layout) {
   if (Result<DiskMoves> plan = admin::planDiskDrain(layout, *disk)) co_return std::move(plan);
   std::map<DiskIndex, uint64_t> kept = co_await keptBytesByDisk(call.context);
   for (storage::DiskStatus& target : layout.disks) target.usage.availableBytes += kept[target.index];
+  std::map<TopicIdPartition, uint64_t> hidden = co_await hiddenBytesByReplica(call.context);
+  for (storage::ReplicaOnDisk& replica : layout.replicas) replica.bytes -= std::min(replica.bytes, hidden[replica.id]);
   co_return admin::planDiskDrain(layout, *disk);
 }
 
