@@ -1,6 +1,7 @@
 // An erasure does not let deleted records wait for a roll, for file.delete.delay.ms or for the journal's next cleaning.
 #pragma once
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/types.h"
@@ -14,8 +15,9 @@ class Log;
 bool eraseBelow(Log& log, Offset below);
 
 struct ErasedTopic {
-  std::string name;
-  std::map<int32_t, Offset> ends;  // the live topic of that name has deleted its records below these, by partition
+  std::string name, formerName;        // of the live topic
+  std::map<int32_t, Offset> ends;      // it has deleted its records below these, by partition
+  std::set<std::string> deletedNames;  // that the deleted topics have had
 };
 
 // A place on a disk that may still have erased records.

@@ -237,7 +237,7 @@ def test_a_disk_that_returns_after_its_partition_was_given_up_and_moved():
         cluster.create("t", replicas=1)
         produce(cluster, 0, 50)
         cluster.mq("topic", "trim", "t", "--before", "10", "--yes")
-        cluster.mq("topic", "erase-deleted", "t", "--yes")
+        tiered.erase_partly(cluster, "t")
         node, other = cluster.leader("t"), 5 - cluster.leader_id("t")
         node.stop()
         disk = node.data.rename(node.base / "disk")
@@ -299,8 +299,8 @@ def test_links_and_foreign_files_survive():
         assert "Remove the link" in refusal(node)
         (node.data / "journal").unlink()
         node.start().mq("topic", "delete", "linked", "annotated", "--yes")
-        for topic in "linked", "annotated":
-            node.mq("topic", "erase-deleted", topic, "--yes")
+        node.mq("topic", "erase-deleted", "annotated", "--yes")
+        assert "quarantine" in tiered.erase_partly(node, "linked")
         assert eventually(lambda: len(kept(node, "other")) == 2, 30), node.log()
         for path in kept(node, "other"):
             assert node.mq("quarantine", "delete", path, "--yes", check=False).returncode == 6

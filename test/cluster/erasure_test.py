@@ -118,6 +118,30 @@ def test_files_that_were_set_aside_fail_the_erasure_until_they_are_deleted(place
         erase(node, "t")
 
 
+def test_quarantine_counts_under_a_former_name_and_only_below_the_erased_offsets():
+    with Node() as node:
+        create(node, "t", **PLAIN)
+        send(node, "t", batch([SECRET], now_ms()))
+        aside = node.data / "quarantine/truncated/t-0/0-1"
+        aside.mkdir(parents=True)
+        (aside / f"{0:020}.log").write_bytes(SECRET)
+        erase(node, "t")
+        node.mq("topic", "delete", "t", "--yes")
+        node.mq("topic", "restore", "t", "--as", "u")
+        node.mq("topic", "delete", "u", "--yes")
+        assert str(aside) in failed_erasure(node, "u")
+
+
+def test_an_erasure_is_checked_while_nothing_is_kept():
+    with Node() as node:
+        node.mq("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")
+        create(node, "t", **PLAIN)
+        send(node, "t", batch([SECRET], now_ms()))
+        node.mq("topic", "empty", "t", "--yes")
+        erase(node, "t")
+        assert not has_bytes(node.data, SECRET)
+
+
 @pytest.mark.parametrize("topic, trims, is_tiered", [("queue", 20, False), ("queue", 20, True), ("app-repartition", 1, False)])
 def test_an_erasure_removes_the_files_of_trims_that_were_not_kept(topic, trims, is_tiered):
     with DirectoryStore() as store, Node(*store.arguments) as node, Reader(node) as client:
@@ -141,11 +165,12 @@ def test_an_erasure_does_not_wait_for_later_trims():
         for offset in range(20):
             pass_through(offset)
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            erasure = pool.submit(node.mq, "topic", "erase-deleted", "queue", "--yes")
+            erasure = pool.submit(node.mq, "topic", "erase-deleted", "queue", "--yes", check=False)
             for offset in itertools.takewhile(lambda _: not erasure.done(), range(20, 100_000)):
                 pass_through(offset)
-            erasure.result()
-        assert len(list(node.data.glob("queue-0/*.log*"))) <= 3
+            # A job that has arrived just before the erasure shares its file with deleted ones.
+            assert erasure.result().returncode == 0 or "share a file" in erasure.result().stderr, erasure.result()
+        assert min(file.name for file in node.data.glob("queue-0/*.log*")) >= f"{15:020}"
 
 
 def test_an_erasure_ends_when_the_start_lies_in_a_gap_of_compaction():
@@ -161,5 +186,7 @@ def test_an_erasure_ends_when_the_start_lies_in_a_gap_of_compaction():
 
         assert eventually(lambda: offsets() == "0456", WITHIN)
         node.mq("topic", "trim", "c", "--before", "2", "--yes")
+        assert "mq topic trim --before 4 c:0" in failed_erasure(node, "c")
+        node.mq("topic", "trim", "c", "--before", "4", "--yes")
         erase(node, "c")
         assert offsets() == "456"

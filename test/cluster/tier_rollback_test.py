@@ -57,7 +57,7 @@ def test_lost_uploads_outlast_the_end_of_tiering_and_the_deletion_of_their_topic
                 node.mq("tier", "restore", topic, "--yes")
             node.mq("tier", "recall", "once")
             cluster.mq("topic", "delete", "deleted", "--yes")
-            tiered.erase(cluster, "deleted")
+            tiered.erase_partly(cluster, "deleted")
             assert eventually(lambda: collect_garbage(broker) or "tier-purged" in broker.log(), 60, 0.5), broker.log()
             assert set(objects) <= set(store.files("*.log"))
             for topic, end in ends.items():
@@ -139,7 +139,7 @@ def test_uploads_whose_offsets_have_other_records_stay_until_they_are_discarded(
         upload(node, "later")
         manifests = store.files("manifest/*")
         node.mq("topic", "trim", "later", "--before", "5", "--yes")  # the head's manifest then has no object of its own
-        tiered.erase(node, "later")
+        tiered.erase_partly(node, "later")
         assert eventually(lambda: not any(path.exists() for path in manifests), 60)
         known = set(store.files("*.log"))
         backup = cold_backup(cluster, 1)
@@ -154,7 +154,7 @@ def test_uploads_whose_offsets_have_other_records_stay_until_they_are_discarded(
         for topic, start in starts.items():
             tiered.fill(node, topic, start, 200)
         node.mq("topic", "trim", "trimmed", "--before", "100", "--yes")
-        tiered.erase(node, "trimmed")
+        tiered.erase_partly(node, "trimmed")
         wait_problem(node, "first", "A copy of this cluster")
         assert node.mq("tier", "discard", "first", "--yes", check=False).returncode == 1
         collect_garbage(node)
@@ -232,7 +232,7 @@ def test_a_trim_of_a_partition_that_was_added_again_keeps_the_lost_one():
             node.mq("topic", "alter", "t", "--partitions", "2")
             tiered.fill(node, "t", 0, 100, partition=1, size=10)
             node.mq("topic", "trim", "t:1", "--before", "100", "--yes")
-            tiered.erase(node, "t")
+            tiered.erase_partly(node, "t")
             collect_garbage(node)
             wait_problem(node, "t", "start has moved")
         with Node(*store.arguments) as node:

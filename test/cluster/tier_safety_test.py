@@ -7,7 +7,7 @@ from support.quorum import Quorum
 from support.records import Client, keyed
 from support.tier_topics import (TIERED, WITHIN, Store, assert_has, conditions, configure, create, fill, local_base, read, send,
                                  tiered_topic, wait_local_base, wait_reported)
-from support.tiered import STORAGE_ERROR, Reader, erase, rows, wait_tiered
+from support.tiered import STORAGE_ERROR, Reader, erase_partly, rows, wait_tiered
 from support.wire import eventually
 
 POLICY_VIOLATION = 44
@@ -86,7 +86,7 @@ def test_a_copy_that_ran_first_leaves_the_original_readable_and_stops_deleting()
             wait_reported(node, "mq tier claim")
             assert node.mq("tier", "gc", "--yes", check=False).returncode == 1
         copy.mq("topic", "delete", "t", "--yes")
-        erase(copy, "t")
+        erase_partly(copy, "t")
         wait_reported(copy, "deleted topic t")
         assert_has(original, 0, 100)
 
@@ -106,7 +106,7 @@ def test_an_adopter_deletes_nothing_until_it_overrules_a_predecessor_that_has_re
         fill(old, 100, 200)
         wait_tiered(old, "t")
         new.mq("topic", "trim", "t", "--before", "end", "--yes")
-        erase(new, "t")
+        erase_partly(new, "t")
         assert "skipped t-0" in new.mq("tier", "gc", "--yes").stderr
         assert_has(old, 0, 200)
 

@@ -75,7 +75,8 @@ def lowered_level(cluster):
     """The steps of mq-upgrading(7)."""
     cluster.mq("config", "set", "--all-brokers", "balance.mode=off")
     for row in rows(cluster, "topic", "list", "--deleted"):
-        cluster.mq("topic", "erase-deleted", row["topic"], "--yes")
+        erased = cluster.mq("topic", "erase-deleted", row["topic"], "--yes", check=False)
+        assert erased.returncode in (0, 6), erased
     cluster.mq("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")
     yield
 

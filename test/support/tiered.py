@@ -73,6 +73,13 @@ def erase(node, *topics):
         node.mq("topic", "erase-deleted", topic, "--yes")
 
 
+def erase_partly(node, topic):
+    """Makes the deletions final, although copies have to remain. Returns what the command says of them."""
+    result = node.mq("topic", "erase-deleted", topic, "--yes", check=False)
+    assert result.returncode != 0 and "Nothing of it can be restored any more" in result.stderr, result
+    return result.stderr
+
+
 def send(node, topic, data, partition=0):
     """Repeats what a client would repeat. Returns the base offset."""
     def attempt():

@@ -106,8 +106,8 @@ Reply getKeptCopies(Call& call) {
 // --- erasing
 
 // Tells a repeated erasure from a mistyped name.
-Co<bool> wasEverDeleted(Call& call) {
-  const EventQuery query{.kinds = {"topic-deleted", "kept-erased"}, .topic = call.text("topic"), .limit = 1};
+Co<bool> wasEverDeleted(Call& call, std::set<std::string> kinds) {
+  const EventQuery query{.kinds = {kinds.begin(), kinds.end()}, .topic = call.text("topic"), .limit = 1};
   const FoundEvents found = co_await findEvents(call, query);
   co_return !found.events.empty();
 }
@@ -150,8 +150,9 @@ Reply deleteKept(Call& call) {
   const metadata::TopicRef live = selected->live;
   if (!live && selected->topics.empty()) {
     const auto id = Uuid::parse(call.has("id") ? call.text("id") : "");
-    const bool isRepeated = call.has("id") ? id && image->wasDeleted(*id) : co_await wasEverDeleted(call);
-    if (!isRepeated) co_return nothingIsKept(call);
+    const bool isKnown =
+        call.has("id") ? id && image->wasDeleted(*id) : co_await wasEverDeleted(call, {"topic-deleted", "kept-erased"});
+    if (!isKnown) co_return nothingIsKept(call);
   }
   Json result = {{"items", Json::array()}, {"dry_run", call.isDryRun()}};
   std::vector<TopicId> ids;
@@ -167,13 +168,17 @@ Reply deleteKept(Call& call) {
   if (const auto warnings = copiesBeyondErasure(call, *selected); !warnings.empty()) result["warnings"] = warnings;
   if (call.isDryRun()) co_return std::move(result);
 
+  std::set<std::string> deletedNames;
+  for (const TopicId& id : ids) deletedNames.insert({call.text("topic"), image->keptTopic(id)->topic->formerName});
+  bool isRepeated = !live;
+  if (live && ids.empty()) isRepeated = co_await wasEverDeleted(call, {"topic-deleted"});
+  if (isRepeated) deletedNames.insert(call.text("topic"));
   Result<void> done;
   if (!ids.empty()) done = co_await admin::eraseDeletedTopics(call.context, call.principal, std::move(ids));
   // With a former retention, the records that the present one has yet to delete would be kept.
   if (done && live && (records || image->formerRetention(live->id) != nullptr))
     done = co_await eraseHiddenRecords(call, live);
-  if (done && image->level(metadata::kClusterVersion) >= metadata::kClusterVersionRestore)
-    done = co_await awaitErasure(call, call.text("topic"), live);
+  if (done) done = co_await awaitErasure(call, {call.text("topic"), live, std::move(deletedNames)});
   if (!done) co_return done.failure();
   co_return std::move(result);
 }

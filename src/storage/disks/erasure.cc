@@ -20,22 +20,33 @@ void addCutFiles(FileSystem& files, const std::string& directory, Offset below, 
       found.push_back({Leftover::Kind::cutFile, fmt::format("{}/{}", directory, entry.name)});
 }
 
+// Neither a journal nor a deleted folder that is a link shows the name of its topic.
+bool mayHaveErased(FileSystem& files, const std::string& path, const std::string& folder, const ErasedTopic& topic) {
+  if (folder == kJournalDirectory) return true;
+  if (isDeletedName(folder)) return holdsRecords(files, path);
+  if (!looksLikePartition(folder)) return false;
+  const auto [name, partition] = partitionNamed(folder);
+  if (topic.deletedNames.contains(name)) return !files.list(path).empty();
+  if ((name != topic.name && name != topic.formerName) || !topic.ends.contains(partition)) return false;
+  const std::string end = fileName(topic.ends.at(partition), "");
+  return std::ranges::any_of(files.list(path), [&](const DirectoryEntry& entry) {
+    return entry.name.ends_with(kLogSuffix) && entry.name < end;
+  });
+}
+
 std::vector<Leftover> findLeftovers(FileSystem& files, const std::string& root, const ErasedTopic& topic) {
-  const auto isOfTopic = [&topic](const std::string& folder) {
-    return looksLikePartition(folder) && partitionNamed(folder).topic == topic.name;
-  };
   std::vector<Leftover> found;
   for (const DirectoryEntry& entry : files.list(root)) {
     const std::string path = fmt::format("{}/{}", root, entry.name);
     if (isDeletedName(entry.name)) found.push_back({Leftover::Kind::deletedFolder, path});
-    if (!entry.isDirectory || !isOfTopic(entry.name)) continue;
+    if (!entry.isDirectory || !looksLikePartition(entry.name) || partitionNamed(entry.name).topic != topic.name)
+      continue;
     if (const auto end = topic.ends.find(partitionNamed(entry.name).partition); end != topic.ends.end())
       addCutFiles(files, path, end->second, found);
   }
   for (const QuarantineEntry& entry : listQuarantine(files, root)) {
     const std::string path = fmt::format("{}/{}/{}", root, kQuarantineDirectory, entry.name);
-    if (entry.partition == kJournalDirectory || (isOfTopic(entry.partition) && !files.list(path).empty()))
-      found.push_back({Leftover::Kind::quarantine, path});
+    if (mayHaveErased(files, path, entry.partition, topic)) found.push_back({Leftover::Kind::quarantine, path});
   }
   return found;
 }
