@@ -298,8 +298,9 @@ def test_links_and_foreign_files_survive():
             path.write_text("foreign")
         assert "Remove the link" in refusal(node)
         (node.data / "journal").unlink()
-        node.start().mq("topic", "delete", "linked", "annotated", "--yes")
+        node.start().mq("topic", "delete", "annotated", "--yes")
         node.mq("topic", "erase-deleted", "annotated", "--yes")
+        node.mq("topic", "delete", "linked", "--yes")
         assert "quarantine" in tiered.erase_partly(node, "linked")
         assert eventually(lambda: len(kept(node, "other")) == 2, 30), node.log()
         for path in kept(node, "other"):

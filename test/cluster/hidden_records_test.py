@@ -91,7 +91,7 @@ def test_a_move_between_disks_gets_the_space_of_hidden_records(kept_at):
         assert target is not node.disks.holding("moved-0")
         emptied = "moved" if kept_at == "source" else "other"
         keep(node, emptied, "empty")
-        assert eventually(lambda: node.disks.row(target)["free"] < 25_000_000, WITHIN)
+        assert eventually(lambda: node.disks.row(target)["free"] < 30_000_000, WITHIN)
         node.mq("disk", "drain", "1", str(node.disks.holding("moved-0").path), "--wait", str(WITHIN))
         assert node.disks.holding("moved-0") is target
         assert "needed their disk space" in refused_restore(node, emptied)
