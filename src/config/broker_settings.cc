@@ -647,8 +647,9 @@ constexpr Setting kCluster[] = {
      .min = 1000,
      .max = 31536000000,
      .change = Change::live,
-     .doc = "How long a broker is down before the controller replaces its replicas; a drained broker gets 48 times as "
-            "long. The other waits of balance.mode are shares of this time. The active controller's value applies."},
+     .doc =
+         "How long a broker is down before the controller replaces its replicas; a drained broker gets 48 times as "
+         "long. A shorter time also shortens the other waits of balance.mode. The active controller's value applies."},
     {.name = "balance.disk.percent",
      .field = &kField<&B::balanceDiskPercent>,
      .min = 20,

@@ -77,7 +77,7 @@ std::map<int32_t, RoundInput::Broker> BalanceClocks::brokers(const metadata::Ima
     all[id.value()] = {.rack = broker.rack,
                        .isDown = clock.isDown,
                        .downFor = clock.isDown ? clock.earlier + lasts : 0s,
-                       .delay = isDrained(image, id) ? times.day() : times.delay,
+                       .delay = isDrained(image, id) ? times.drainedDelay() : times.delay,
                        .isSpared = isDrained(image, id) || isCordoned(image, broker),
                        .isSettled = !clock.isDown && lasts >= times.settling(),
                        .isGivenUp = clock.isDown && lasts >= times.round()};

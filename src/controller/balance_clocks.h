@@ -9,15 +9,18 @@
 
 namespace mq::controller {
 
-// The waits of the balancer. All are shares of balance.repair.after.ms; the comments have them for its default.
+// The waits of the balancer; the comments have them for the default of balance.repair.after.ms. A shorter delay
+// shortens them all. A longer one must not slow the relief of a full disk, so it leaves them as they are.
 struct BalanceTimes {
-  Duration delay;                                                                // 30 min
-  Duration busyRound() const { return std::max<Duration>(delay / 180, 200ms); }  // 10 s
-  Duration round() const { return std::max(delay / 6, busyRound()); }            // 5 min
-  Duration settling() const { return delay / 3; }                                // 10 min
-  Duration hour() const { return 2 * delay; }
-  Duration day() const { return 48 * delay; }
-  Duration patience() const { return std::max<Duration>(delay, 20s); }  // with a copy that gains no ground
+  Duration delay;  // 30 min
+  Duration unit() const { return std::min<Duration>(delay, 30min); }
+  Duration busyRound() const { return std::max<Duration>(unit() / 180, 200ms); }  // 10 s
+  Duration round() const { return std::max(unit() / 6, busyRound()); }            // 5 min
+  Duration settling() const { return unit() / 3; }                                // 10 min
+  Duration hour() const { return 2 * unit(); }
+  Duration day() const { return 48 * unit(); }
+  Duration patience() const { return std::max<Duration>(unit(), 20s); }  // with a copy that gains no ground
+  Duration drainedDelay() const { return 48 * delay; }
 };
 
 class BalanceClocks {

@@ -14,7 +14,7 @@ ROUND, CLOCKS = "src/controller/balance_round.cc", "src/controller/balance_clock
 LAYOUT = "src/controller/replica_layout.cc"
 
 FAULTS = {
-    "seeds: no delay": (CLOCKS, "times.day() : times.delay", "times.day() : times.delay / 10"),
+    "seeds: no delay": (CLOCKS, "drainedDelay() : times.delay", "drainedDelay() : times.delay / 10"),
     "seeds: flapping prevents a repair": (CLOCKS, "clock.earlier += lasted;", "clock.earlier = 0s;"),
     "seeds: an outage is repaired": (CLOCKS, "3 * down.size() >= all", "down.size() >= all"),
     "seeds: an operator's move is replaced": (ROUND, "if (state.isMoving)\n      return waitFor(", "if (state.isStuck) return waitFor("),
