@@ -65,7 +65,9 @@ void BalanceClocks::observe(const metadata::Image& image, BalanceTimes times, In
   }
   const bool wasOutage = !outageOf_.empty();
   outageOf_ = brokersOfOutage(image);
-  if (wasOutage && outageOf_.empty()) outageEnded_ = now;
+  if (!wasOutage) outageBegan_ = now;
+  // A restart beside a dead broker looks like an outage while it lasts, but must not put off the repair afterwards.
+  if (wasOutage && outageOf_.empty() && now - outageBegan_ >= times.round()) outageEnded_ = now;
 }
 
 std::map<int32_t, RoundInput::Broker> BalanceClocks::brokers(const metadata::Image& image, BalanceTimes times,

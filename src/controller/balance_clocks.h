@@ -43,7 +43,8 @@ class BalanceClocks {
 
   std::map<NodeId, Clock> clocks_;
   Replicas outageOf_;  // empty: there is no outage now
-  std::optional<Instant> outageEnded_;
+  Instant outageBegan_;
+  std::optional<Instant> outageEnded_;  // of the last one that lasted for a round
 };
 
 }  // namespace mq::controller

@@ -184,6 +184,7 @@ std::vector<int64_t> Balancer::triggers(const config::BrokerSettings& settings) 
                                  settings.balanceDiskPercent};
   for (const auto& [id, broker] : clocks_.brokers(*committed_, timesOf(settings), shard_.now()))
     if (broker.isOverdue() && committed_->replicaCount(NodeId(id)) > 0) values.push_back(id);
+  if (!clocks_.outage(timesOf(settings), shard_.now()).empty()) values.push_back(kNoNode.value());
   return values;
 }
 

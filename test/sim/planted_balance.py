@@ -22,6 +22,7 @@ FAULTS = {
     "seeds: a drained broker is a target": (ROUND, "!broker.isSpared && broker.isSettled", "broker.isSettled"),
     "seeds: a move loses a rack": (LAYOUT, "return rackOf(move.from) == rackOf(move.to) ||", "return move.from != move.to ||"),
     "seeds: a survivor is filled": (LAYOUT, "return fitsOnDisk && !isAbove(node, percent, partition.bytes);", "return fitsOnDisk || percent > 0;"),
+    "unit: a restart puts off a repair": (CLOCKS, "now - outageBegan_ >= times.round()", "now >= outageBegan_"),
     "unit: moves never end": (ROUND, "2 * partition->weight() > gap", "gap < 0"),
     "unit: a copy that counts is cancelled": (ROUND, "state.leader >= 0 && !counts(state.to)", "state.leader >= 0"),
     "unit: a leaderless move is cancelled": (ROUND, "state.leader >= 0 && !counts(state.to)", "!counts(state.to)"),
@@ -35,7 +36,7 @@ TARGETS = ["test/sim/cluster/mq_sim", "test/unit/controller/controller_test"]
 def hunt(directory: str, seeds: int) -> list[str]:
     if planting.planted_name(FAULTS).startswith("seeds"):
         return planting.broken_seeds(directory, "--balance", seeds)
-    ran = planting.run([pathlib.Path(directory).resolve() / TARGETS[1], "--test-case=balance round*"], timeout=600)
+    ran = planting.run([pathlib.Path(directory).resolve() / TARGETS[1], "--test-case=balance *"], timeout=600)
     return ["the tests of a round"] if ran.returncode != 0 else []
 
 

@@ -42,5 +42,23 @@ TEST_CASE("balance clocks: a long delay puts off the repair, but neither the rou
   CHECK(cluster.times.round() / 1min == 5);
 }
 
+TEST_CASE("balance clocks: repairs wait after an outage, but not after a restart beside a dead broker") {
+  ClockedCluster cluster(30min);
+  cluster.setDown(6, true);
+  const auto waitsAfter = [&](Duration absence) {
+    cluster.now += 17min;
+    cluster.setDown(4, true);
+    CHECK(cluster.clocks.outage(cluster.times, cluster.now).contains("brokers 4, 6 are down together"));
+    cluster.now += absence;
+    cluster.setDown(4, false);
+    return !cluster.clocks.outage(cluster.times, cluster.now).empty();
+  };
+  CHECK_FALSE(waitsAfter(4min));
+  CHECK_FALSE(waitsAfter(4min));
+  CHECK(waitsAfter(6min));
+  CHECK(waitsAfter(1min));
+  CHECK_FALSE(waitsAfter(1min));
+}
+
 }  // namespace
 }  // namespace mq::controller
