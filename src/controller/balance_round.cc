@@ -245,7 +245,10 @@ class RoundPlanner : ReplicaLayout {
                          }) > 1;
       return waitFor(input_.outage, lasts);
     }
-    if (!state.whyHeld.empty()) return waitFor(state.whyHeld, state.avoided >= 0);
+    if (!state.whyHeld.empty()) return waitFor(state.whyHeld, true);
+    if (state.isJustCancelled && state.inSync.size() >= state.minInSync)
+      return waitFor("an operator has cancelled the last move; another one follows soon, unless balance.mode is off",
+                     true);
     if (!isMeasured(partition))
       return waitFor("the leader has not told the size; check that the controller reaches it", true);
 
@@ -305,7 +308,8 @@ class RoundPlanner : ReplicaLayout {
   bool mayMove(const Partition& partition, MoveGoal goal, int32_t from) const {
     const State& state = stateOf(partition);
     if (state.mode != config::BalanceMode::on || state.isMoving || partition.next != partition.present) return false;
-    if (state.leader < 0 || state.replicas.size() < 2 || !state.whyHeld.empty() || runaways_.contains(&partition))
+    if (state.leader < 0 || state.replicas.size() < 2 || !state.whyHeld.empty() || state.isCancelled ||
+        runaways_.contains(&partition))
       return false;
     if (goal >= MoveGoal::racks &&
         (state.hasMovedLately || !input_.brokers.contains(from) || input_.brokers.at(from).isSpared))

@@ -37,7 +37,9 @@ struct RoundInput {
     int32_t from = -1, to = -1;                          // likewise
     bool isStuck = false;                                // that move gains no ground
     std::string whyHeld = {};                            // not empty: no move begins
-    int32_t avoided = -1;                                // the target of a move that has failed
+    bool isCancelled = false;                            // by an operator, within an hour: only a repair begins
+    bool isJustCancelled = false;  // within a round: only the repair of a partition below minInSync begins
+    int32_t avoided = -1;          // the target of a move that has failed
     bool hasMovedLately = false;
     int64_t growth = 0;  // the bytes that it would gain in a day
   };

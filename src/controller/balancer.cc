@@ -152,6 +152,8 @@ struct Balancer::Round {
     const Instant now = present->at;
     if (now < memo.heldUntil) partition.whyHeld = memo.whyHeld;
     partition.avoided = memo.avoided;
+    partition.isCancelled = now < memo.movesFrom;
+    partition.isJustCancelled = now < memo.repairsFrom;
     partition.hasMovedLately = now < memo.restsUntil;
     // The broker first gets its time to copy the replicas of a failed disk to its other ones.
     memo.awaySince = stored.away.empty() ? std::nullopt : std::optional(memo.awaySince.value_or(now));
@@ -238,7 +240,8 @@ Co<void> Balancer::runRound(Office& office, Term& term) {
   if (const auto past = term.older ? term.older : term.newer; now - past->at >= times.round() / 2) round->past = past;
   std::erase_if(term.memos, [&](const auto& entry) {
     const Memo& memo = entry.second;
-    const bool isOver = now >= std::max(memo.heldUntil + (memo.avoided >= 0 ? times.day() : 0s), memo.restsUntil);
+    const bool isOver =
+        now >= std::max({memo.heldUntil + (memo.avoided >= 0 ? times.day() : 0s), memo.restsUntil, memo.movesFrom});
     return committed_->partition(entry.first) == nullptr || (isOver && !memo.awaySince && !memo.leastLag);
   });
   round->memos = term.memos;
@@ -367,10 +370,8 @@ void Balancer::noteRequest(const AlterReassignmentsResponse& response, const Alt
     term_->foreignMoveAt = shard_.now();
     if (request.partitions[i].replicas) continue;
     Memo& memo = term_->memos[{topic->id, request.partitions[i].partition.partition}];
-    memo.heldUntil = shard_.now() + times.hour();
-    memo.whyHeld =
-        "an operator has cancelled the last move; another one follows after a pause, unless balance.mode is off";
-    memo.avoided = -1;
+    memo.repairsFrom = shard_.now() + times.round();
+    memo.movesFrom = shard_.now() + times.hour();
   }
 }
 

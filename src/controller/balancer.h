@@ -38,6 +38,7 @@ class Balancer {
   // What one term of office knows of a partition beyond its metadata.
   struct Memo {
     Instant heldUntil, restsUntil;
+    Instant repairsFrom, movesFrom;  // after an operator has cancelled its move
     std::string whyHeld;
     Duration pause{0};  // after its last failed move
     int32_t avoided = -1;

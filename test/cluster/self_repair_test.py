@@ -73,6 +73,7 @@ def test_an_operator_can_cancel_a_move_and_a_topic_can_opt_out():
         assert eventually(lambda: "an operator has cancelled" in notes(cluster), WITHIN), notes(cluster)
         assert "the topic has balance.mode=off" in notes(cluster)
         assert holders(cluster, "t") == holders(cluster, "fixed") == {2, 3, 4}
+        assert eventually(lambda: 5 in holders(cluster, "t"), WITHIN), notes(cluster)  # after a round of 20 s
 
 
 def test_a_new_broker_is_filled_while_health_and_scripts_go_on():

@@ -185,6 +185,10 @@ TEST_CASE("balance round: a repair waits for the delay, the mode, a leader, an o
   SUBCASE("leader") { partition.leader = -1; }
   SUBCASE("operator") { partition.isMoving = true; }
   SUBCASE("pause") { partition.whyHeld = "cancelled"; }
+  SUBCASE("an operator's cancellation") {
+    partition.isJustCancelled = true;
+    CHECK(hasBlocked(cluster.plan(), "an operator has cancelled"));
+  }
   SUBCASE("new target") { cluster.input.brokers[4].isSettled = false; }
   SUBCASE("limit of partitions") { cluster.input.replicasMax = 0; }
   SUBCASE("outage") { cluster.input.outage = "many are down"; }
@@ -193,6 +197,17 @@ TEST_CASE("balance round: a repair waits for the delay, the mode, a leader, an o
     CHECK(hasBlocked(cluster.plan(), "no broker has room below 80%"));
   }
   CHECK(cluster.plan().changes.empty());
+}
+
+TEST_CASE("balance round: after an operator's cancellation, a repair waits for a round, unless writes are refused") {
+  BalancedCluster cluster = fourBrokers();
+  RoundInput::Partition& partition = cluster.add("t", {1, 2, 3}, kGB);
+  cluster.kill(3);
+  partition.isCancelled = true;
+  CHECK(cluster.plan().changes.size() == 1);
+  partition.isJustCancelled = true;
+  partition.minInSync = 3;
+  CHECK(cluster.plan().changes.size() == 1);
 }
 
 TEST_CASE("balance round: in an outage, a partition that refuses writes is repaired while most brokers run") {
