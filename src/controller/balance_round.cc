@@ -42,6 +42,9 @@ class RoundPlanner : ReplicaLayout {
       : ReplicaLayout(targets, others, assigned, input.sizes, nullptr), input_(input) {
     states_.reserve(input.partitions.size());
     for (const auto& [name, state] : input.partitions) states_.push_back(&state);
+    for (const auto& [name, state] : input.partitions)
+      for (const int32_t node : state.replicas) growth_[node] += state.growth.value_or(0);
+    for (auto& [node, growth] : growth_) growth = std::max<int64_t>(growth, 0);
   }
 
   RoundPlan run() && {
@@ -58,6 +61,7 @@ class RoundPlanner : ReplicaLayout {
           wait.count > 1 ? fmt::format(" and {} wait", counted(wait.count - 1, "other partition")) : " waits";
       note(key.first, fmt::format("{}{}: {}", wait.first, others, key.second), wait.isBlocked);
     }
+    for (const auto& [goal, text] : growthNotes_) note(goal, text);
     std::ranges::stable_sort(plan_.notes, {}, &BalanceStatus::Note::goal);
     return std::move(plan_);
   }
@@ -111,6 +115,7 @@ class RoundPlanner : ReplicaLayout {
   }
   void begin(Partition& partition, MoveGoal goal, Replacement move) {
     replace(partition, move);
+    growth_[move.to] += gainOf(partition);
     plan_.changes.push_back({moveOf(partition, goal, move), partition.next});
     noteRunning(partition, goal, move);
   }
@@ -120,7 +125,27 @@ class RoundPlanner : ReplicaLayout {
     });
   }
 
+  int64_t gainOf(const Partition& partition) const {
+    return std::max<int64_t>(stateOf(partition).growth.value_or(0), 0);
+  }
+  // Whether the broker stays below the mark for a day with this replica.
+  bool bearsGrowth(const Partition& partition, int32_t to, int32_t percent) const {
+    const auto own = growth_.find(to);
+    return !isAbove(to, percent, partition.bytes + gainOf(partition) + (own == growth_.end() ? 0 : own->second));
+  }
+  bool isKeptOffByGrowth(const Partition& partition, int32_t to) const {
+    return !stateOf(partition).growth || !bearsGrowth(partition, to, lowMark());
+  }
+  void noteGrowth(const Partition& partition, MoveGoal goal, int32_t to) {
+    growthNotes_.emplace(goal, stateOf(partition).growth
+                                   ? fmt::format("some replicas stay, because a day of growth would take broker {} "
+                                                 "past {}%; they move once they grow less, or it has more room",
+                                                 to, lowMark())
+                                   : "some replicas stay until the controller has seen how fast they grow");
+  }
+
   bool mayReceive(const Partition& partition, MoveGoal goal, int32_t to) const {
+    if (goal != MoveGoal::repair && isKeptOffByGrowth(partition, to)) return false;
     const auto leaving = leavingBytes_.find(to);  // these take their space until their moves end
     if (leaving != leavingBytes_.end() && isAbove(to, highMark(), leaving->second + partition.bytes)) return false;
     const Broker& broker = brokers_.at(to);
@@ -263,10 +288,16 @@ class RoundPlanner : ReplicaLayout {
       if (isSettling(node) && !hasBroker(partition.next, node) && state.inSync.size() >= state.minInSync &&
           inRackOf(node, others) < inRackOf(*ideal, others))
         return waitFor(fmt::format("broker {} has only just started", node), false);
+    const auto suits = [&](int32_t node) {
+      return possible(node) && inRackOf(node, others) == inRackOf(*ideal, others);
+    };
+    const auto lasts = [&](int32_t node) {
+      return suits(node) && node != state.avoided && bearsGrowth(partition, node, highMark());
+    };
+    const bool anyLasts = best(partition, others, highMark(), lasts).has_value();
     const std::optional<int32_t> to = freeTarget(partition, MoveGoal::repair, [&](const auto& accepts) {
-      return best(partition, others, highMark(), [&](int32_t node) {
-        return node != from && inRackOf(node, others) == inRackOf(*ideal, others) && accepts(node);
-      });
+      return best(partition, others, highMark(),
+                  [&](int32_t node) { return (anyLasts ? lasts(node) : suits(node)) && accepts(node); });
     });
     if (to) begin(partition, MoveGoal::repair, {from, *to});
   }
@@ -290,30 +321,11 @@ class RoundPlanner : ReplicaLayout {
 
   // --- the other goals
 
-  // Partitions that would double within a day stay where they are, if together they would take much of a broker.
-  // Moving them would only fill another one.
-  void findRunaways() {
-    std::map<int32_t, int64_t> growth;
-    const auto doubles = [&](const Partition& partition) { return stateOf(partition).growth > partition.bytes; };
-    for (const Partition& partition : chosen_)
-      if (doubles(partition))
-        for (const int32_t node : partition.present) growth[node] += stateOf(partition).growth;
-    const auto fills = [&](int32_t node) {
-      return brokers_.at(node).space != nullptr && growth[node] > brokers_.at(node).capacity() / 20;
-    };
-    for (const Partition& partition : chosen_)
-      if (doubles(partition) && std::ranges::any_of(partition.present, fills)) runaways_.insert(&partition);
-  }
-
   bool mayMove(const Partition& partition, MoveGoal goal, int32_t from) const {
     const State& state = stateOf(partition);
     if (state.mode != config::BalanceMode::on || state.isMoving || partition.next != partition.present) return false;
-    if (state.leader < 0 || state.replicas.size() < 2 || !state.whyHeld.empty() || state.isCancelled ||
-        runaways_.contains(&partition))
-      return false;
-    if (goal >= MoveGoal::racks &&
-        (state.hasMovedLately || !input_.brokers.contains(from) || input_.brokers.at(from).isSpared))
-      return false;
+    if (state.leader < 0 || state.replicas.size() < 2 || !state.whyHeld.empty() || state.isCancelled) return false;
+    if (goal >= MoveGoal::racks && (!input_.brokers.contains(from) || input_.brokers.at(from).isSpared)) return false;
     // A follower with a full disk has fallen out of the ISR.
     const auto isSound = [&](int32_t node) {
       return hasBroker(state.inSync, node) || (node == from && goal == MoveGoal::disk);
@@ -323,9 +335,6 @@ class RoundPlanner : ReplicaLayout {
 
   void balance() {
     if (!input_.outage.empty()) return note(MoveGoal::none, "balancing waits: " + input_.outage);
-    if (!input_.knowsGrowth)
-      return note(MoveGoal::none, "balancing waits until the controller has seen how fast the partitions grow");
-    findRunaways();
     for (const int32_t node : fullBrokers()) relieve(node);
     if (runningOf(MoveGoal::repair) > 0)
       return note(MoveGoal::none, "the spread over racks and brokers waits for the repairs");
@@ -343,11 +352,9 @@ class RoundPlanner : ReplicaLayout {
 
   void relieve(int32_t from) {
     const Sizes::Broker& space = *brokers_.at(from).space;
-    bool hasWay = false, hasRunaway = false, isAnyAllowed = false;
+    bool hasWay = false;
     for (Partition* partition : largestOn(from)) {
       if (!isAbove(from, highMark())) break;
-      isAnyAllowed |= stateOf(*partition).mode == config::BalanceMode::on;
-      hasRunaway |= runaways_.contains(partition);
       if (!mayMove(*partition, MoveGoal::disk, from)) continue;
       const auto choose = [&](const auto& accepts) { return relief(*partition, from, accepts); };
       hasWay |= choose([&](int32_t to) { return mayReceive(*partition, MoveGoal::disk, to); }).has_value();
@@ -360,22 +367,40 @@ class RoundPlanner : ReplicaLayout {
         fmt::format("broker {} is {}% full", from, std::min<int64_t>(space.logBytes / onePercent, 100));
     if (moving > 0 || hasWay)
       return note(MoveGoal::disk, fmt::format("{}: {} moving", state, counted(moving, "replica")));
+    const auto [why, isBlocked] = whyNotRelieved(from);
+    note(MoveGoal::disk, fmt::format("{}, and {}", state, why), isBlocked);
+  }
+
+  // With whether that needs an operator.
+  std::pair<std::string, bool> whyNotRelieved(int32_t from) const {
     if (std::ranges::any_of(std::views::keys(input_.brokers), [&](int32_t node) { return isSettling(node); }))
-      return note(MoveGoal::disk, state + ", and waits for a broker that has only just started");
+      return {"waits for a broker that has only just started", false};
+    bool isAnyAllowed = false, outgrows = false, refusesWrites = false;
+    for (const Partition* partition : largestOn(from)) {
+      const State& state = stateOf(*partition);
+      if (state.mode != config::BalanceMode::on) continue;
+      isAnyAllowed = true;
+      if (state.replicas.size() < 2 ||
+          !relief(*partition, from, [&](int32_t to) { return isKeptOffByGrowth(*partition, to); }))
+        continue;
+      if (!state.growth && !mayRefuseWrites(state, input_.sizes))
+        return {"waits until the controller has seen how fast its replicas grow", false};
+      (state.growth ? outgrows : refusesWrites) = true;
+    }
     if (!isAnyAllowed)
-      return note(MoveGoal::disk,
-                  state +
-                      ", and its topics are tiered or have their own balance.mode; lower a local retention, or move "
-                      "replicas by hand",
-                  true);
-    note(MoveGoal::disk,
-         state +
-             (hasRunaway
-                  ? ", and its replicas grow too fast to be moved; lower their retention, or set a quota"
-                  : fmt::format(
-                        ", and none of its replicas can move to a broker below {}%; add a broker, or lower a retention",
-                        lowMark())),
-         true);
+      return {"its topics are tiered or have their own balance.mode; lower a local retention, or move replicas by hand",
+              true};
+    if (outgrows)
+      return {fmt::format("its replicas or the other brokers grow too fast to stay below {}% for a day; add a broker, "
+                          "lower a retention, or set a quota",
+                          lowMark()),
+              true};
+    if (refusesWrites)
+      return {"the growth of its replicas is unknown while they refuse writes; lower a retention, or move them by hand",
+              true};
+    return {fmt::format("none of its replicas can move to a broker below {}%; add a broker, or lower a retention",
+                        lowMark()),
+            true};
   }
 
   void restoreRacks(Partition& partition) {
@@ -384,7 +409,8 @@ class RoundPlanner : ReplicaLayout {
     const std::optional<int32_t> to = freeTarget(partition, MoveGoal::racks, [&](const auto& accepts) {
       return lessCrowded(partition, accepts).transform([](Replacement move) { return move.to; });
     });
-    if (to) begin(partition, MoveGoal::racks, {ideal->from, *to});
+    if (to) return begin(partition, MoveGoal::racks, {ideal->from, *to});
+    if (isKeptOffByGrowth(partition, ideal->to)) noteGrowth(partition, MoveGoal::racks, ideal->to);
   }
 
   double fillOf(int32_t node, int64_t moreBytes) const {
@@ -408,7 +434,9 @@ class RoundPlanner : ReplicaLayout {
             !isFree(*partition, MoveGoal::spread, to))
           continue;
         if (fillOf(to, partition->bytes) > std::max(fillOf(from, -partition->bytes), 0.5)) continue;
-        if (!mayReceive(*partition, MoveGoal::spread, to) || !mayMove(*partition, MoveGoal::spread, from)) continue;
+        if (!mayMove(*partition, MoveGoal::spread, from)) continue;
+        if (isKeptOffByGrowth(*partition, to)) noteGrowth(*partition, MoveGoal::spread, to);
+        if (!mayReceive(*partition, MoveGoal::spread, to)) continue;
         choice = partition;
         rankOfChoice = rank;
       }
@@ -438,8 +466,9 @@ class RoundPlanner : ReplicaLayout {
   }
 
   const RoundInput& input_;
-  std::vector<const State*> states_;  // in the order of chosen_
-  std::set<const Partition*> runaways_;
+  std::vector<const State*> states_;   // in the order of chosen_
+  std::map<int32_t, int64_t> growth_;  // of each broker in a day, at least 0
+  std::set<std::pair<MoveGoal, std::string>> growthNotes_;
   Traffic all_, repairs_;
   std::map<int32_t, int64_t> leavingBytes_;  // by broker
   std::map<std::pair<MoveGoal, std::string>, Wait> waits_;
@@ -450,6 +479,16 @@ class RoundPlanner : ReplicaLayout {
 
 bool allows(config::BalanceMode mode, MoveGoal goal) {
   return mode >= (goal == MoveGoal::repair ? config::BalanceMode::repair : config::BalanceMode::on);
+}
+
+// A disk refuses writes somewhat before its free space is 0, and is not measured at that moment.
+bool mayRefuseWrites(const RoundInput::Partition& partition, const Sizes& sizes) {
+  const auto hasRoom = [&](int32_t node) {
+    const auto broker = sizes.brokers.find(node);
+    return broker != sizes.brokers.end() && broker->second.freeBytes > broker->second.logBytes / 20;
+  };
+  return !hasRoom(partition.leader) ||
+         static_cast<size_t>(std::ranges::count_if(partition.inSync, hasRoom)) < partition.minInSync;
 }
 
 RoundPlan planRound(const RoundInput& input) {

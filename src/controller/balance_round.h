@@ -6,6 +6,9 @@
 //   racks   replicas move into racks that their partitions lack
 //   spread  replicas move from heavy brokers to light ones
 //
+// Growth counts as used room: a target must stay below the low mark after a day of its own growth and that of the new
+// replica. A repair only prefers a target that stays below the high mark.
+//
 // Moves end: while sizes stay, each one lowers the first of these that it changes: lost replicas, bytes above the high
 // mark, pairs of replicas in one rack, the sum of the squared weights.
 #pragma once
@@ -38,10 +41,9 @@ struct RoundInput {
     bool isStuck = false;                                // that move gains no ground
     std::string whyHeld = {};                            // not empty: no move begins
     bool isCancelled = false;                            // by an operator, within an hour: only a repair begins
-    bool isJustCancelled = false;  // within a round: only the repair of a partition below minInSync begins
-    int32_t avoided = -1;          // the target of a move that has failed
-    bool hasMovedLately = false;
-    int64_t growth = 0;  // the bytes that it would gain in a day
+    bool isJustCancelled = false;       // within a round: only the repair of a partition below minInSync begins
+    int32_t avoided = -1;               // the target of a move that has failed
+    std::optional<int64_t> growth = 0;  // the bytes that it gains in a day, or loses; nullopt: unknown
   };
   config::BalanceMode mode = config::BalanceMode::on;
   std::map<int32_t, Broker> brokers = {};  // the registered ones; any other is overdue
@@ -50,7 +52,6 @@ struct RoundInput {
   int64_t replicasMax = INT64_MAX;  // of one broker
   std::string outage = {};          // not empty: only the most urgent repairs begin
   std::string whyResting = {};      // not empty: racks and spread wait
-  bool knowsGrowth = true;          // otherwise only repairs begin
   bool isPreview = false;           // it plans all moves at once
 };
 
@@ -66,6 +67,8 @@ struct RoundPlan {
 };
 
 bool allows(config::BalanceMode mode, metadata::MoveGoal goal);
+// Whether it has no leader, or too few in-sync replicas on brokers with room.
+bool mayRefuseWrites(const RoundInput::Partition& partition, const Sizes& sizes);
 RoundPlan planRound(const RoundInput& input);
 
 }  // namespace mq::controller

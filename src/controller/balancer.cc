@@ -74,8 +74,10 @@ Sizes sizesOf(const metadata::Image& image, const std::vector<SpaceReport>& repo
 struct Balancer::Round {
   metadata::ImageRef image;
   config::BrokerSettings settings;
-  std::shared_ptr<const Sample> present, past;
+  Instant now;
+  std::vector<SpaceReport> reports;
   std::map<TopicIdPartition, Memo> memos;
+  std::map<TopicIdPartition, PartitionGrowth> growth;
   bool wantsPreview = false;
   RoundInput input;
 
@@ -87,16 +89,15 @@ struct Balancer::Round {
   std::string refusal;           // of any other
 
   void makePlans() {
-    const BalanceTimes times = timesOf(settings);
-    input.sizes = sizesOf(*image, present->reports, settings.balanceDiskPercent);
+    input.sizes = sizesOf(*image, reports, settings.balanceDiskPercent);
     input.replicasMax = settings.partitionsMax;
-    input.knowsGrowth = past != nullptr;
-    const auto before = past ? largestReplicas(past->reports) : std::map<TopicIdPartition, int64_t>();
-    const auto after = largestReplicas(present->reports);
-    const double samplesPerDay = past ? std::chrono::duration<double>(times.day()) / (present->at - past->at) : 0;
+    std::erase_if(growth, [&](const auto& entry) { return image->partition(entry.first) == nullptr; });
+    const std::map<TopicIdPartition, int64_t> sizes = largestReplicas(reports);
     const Elections elections(*image, settings);
     for (const auto& [name, topic] : image->topics()) {
       const config::BalanceMode mode = ownModeOf(*image, name);
+      const int64_t segmentBytes =
+          config::resolveTopic(settings.topicDefaults, *image->topicConfigs(name)).segmentBytes;
       std::map<size_t, size_t> minInSync;  // by the number of replicas
       for (int32_t index = 0; index < topic->partitionCount(); ++index) {
         const TopicIdPartition id{topic->id, index};
@@ -106,8 +107,12 @@ struct Balancer::Round {
         const size_t replicas = stored.replicationFactor();
         if (!minInSync.contains(replicas)) minInSync[replicas] = elections.rulesOf(*topic, replicas).minInSync;
         partition.minInSync = minInSync[replicas];
-        const int64_t gained = (after.contains(id) ? after.at(id) : 0) - (before.contains(id) ? before.at(id) : 0);
-        partition.growth = static_cast<int64_t>(std::clamp(static_cast<double>(gained) * samplesPerDay, 0.0, 1e14));
+        PartitionGrowth& measured = growth[id];
+        const auto size = sizes.find(id);
+        // The round that first sees a refusal counts too, because the writes before it may have filled the disk.
+        if (size != sizes.end()) measured.observe(size->second, segmentBytes, timesOf(settings), now);
+        if (size == sizes.end() || mayRefuseWrites(partition, input.sizes)) measured.pause();
+        partition.growth = measured.perDay();
         if (partition.isMoving && partition.goal == metadata::MoveGoal::none) hasForeignMove = true;
         if (memos.contains(id) || !stored.away.empty() || partition.goal != metadata::MoveGoal::none)
           recall(memos[id], stored, {name, index}, partition);
@@ -118,9 +123,10 @@ struct Balancer::Round {
     if (!wantsPreview || input.mode == config::BalanceMode::on) return;
     RoundInput all = input;
     all.mode = config::BalanceMode::on;
-    all.isPreview = all.knowsGrowth = true;
+    all.isPreview = true;
     all.whyResting.clear();
     for (auto& [id, broker] : all.brokers) broker.isSettled = true;
+    for (auto& [name, partition] : all.partitions) partition.growth = partition.growth.value_or(0);
     preview = planRound(all);
   }
 
@@ -149,12 +155,10 @@ struct Balancer::Round {
   void recall(Memo& memo, const metadata::Partition& stored, const TopicPartition& name,
               RoundInput::Partition& partition) const {
     const BalanceTimes times = timesOf(settings);
-    const Instant now = present->at;
     if (now < memo.heldUntil) partition.whyHeld = memo.whyHeld;
     partition.avoided = memo.avoided;
     partition.isCancelled = now < memo.movesFrom;
     partition.isJustCancelled = now < memo.repairsFrom;
-    partition.hasMovedLately = now < memo.restsUntil;
     // The broker first gets its time to copy the replicas of a failed disk to its other ones.
     memo.awaySince = stored.away.empty() ? std::nullopt : std::optional(memo.awaySince.value_or(now));
     if (memo.awaySince && (now - *memo.awaySince - times.delay) / 1ms >= settings.logDirRefillDelayMs)
@@ -228,23 +232,20 @@ Co<void> Balancer::runRound(Office& office, Term& term) {
   const auto round = std::make_shared<Round>();
   const Instant began = shard_.now();
   round->wantsPreview = std::exchange(term.isAsked, false);
-  std::vector<SpaceReport> reports = co_await measureBrokers(*peers_, committed_);
+  round->reports = co_await measureBrokers(*peers_, committed_);
   if (!office.lasts()) co_return;
 
-  const Instant now = shard_.now();
+  const Instant now = round->now = shard_.now();
   round->image = committed_;
   round->settings = planner_.effective(*committed_).settings();
   const BalanceTimes times = timesOf(round->settings);
-  round->present = std::make_shared<const Sample>(Sample{now, std::move(reports)});
-  if (!term.newer || now - term.newer->at >= times.hour()) term.older = std::exchange(term.newer, round->present);
-  if (const auto past = term.older ? term.older : term.newer; now - past->at >= times.round() / 2) round->past = past;
   std::erase_if(term.memos, [&](const auto& entry) {
     const Memo& memo = entry.second;
-    const bool isOver =
-        now >= std::max({memo.heldUntil + (memo.avoided >= 0 ? times.day() : 0s), memo.restsUntil, memo.movesFrom});
+    const bool isOver = now >= std::max(memo.heldUntil + (memo.avoided >= 0 ? times.day() : 0s), memo.movesFrom);
     return committed_->partition(entry.first) == nullptr || (isOver && !memo.awaySince && !memo.leastLag);
   });
   round->memos = term.memos;
+  round->growth = std::move(term.growth);
   clocks_.observe(*committed_, times, now);
   round->input = {.mode = modeOf(*committed_, round->settings),
                   .brokers = clocks_.brokers(*committed_, times, now),
@@ -255,6 +256,7 @@ Co<void> Balancer::runRound(Office& office, Term& term) {
 
   co_await shard_.run(Pool::background, [round] { round->makePlans(); });
   if (!office.lasts()) co_return;
+  term.growth = std::move(round->growth);
   if (round->hasForeignMove) term.foreignMoveAt = now;
   for (const auto& [id, memo] : round->memos) {
     term.memos[id].awaySince = memo.awaySince;
@@ -349,9 +351,6 @@ void Balancer::remember(Term& term, const Round& round, const RoundPlan::Change&
   const BalanceStatus::Move& move = change.move;
   Memo& memo = term.memos[{round.image->topic(move.partition.topic)->id, move.partition.partition}];
   memo.leastLag.reset();
-  memo.restsUntil = change.replicas.empty()                  ? Instant()
-                    : move.goal >= metadata::MoveGoal::racks ? shard_.now() + times.day()
-                                                             : memo.restsUntil;
   if (change.why.empty()) return;
   shard_.log().warning("move-cancelled", "the move of {} from broker {} to broker {} is cancelled: {}", move.partition,
                        move.from, move.to, change.why);

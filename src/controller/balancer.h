@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "controller/balance_clocks.h"
+#include "controller/partition_growth.h"
 #include "controller/peers.h"
 #include "controller/planner.h"
 #include "runtime/coro.h"
@@ -37,7 +38,7 @@ class Balancer {
  private:
   // What one term of office knows of a partition beyond its metadata.
   struct Memo {
-    Instant heldUntil, restsUntil;
+    Instant heldUntil;
     Instant repairsFrom, movesFrom;  // after an operator has cancelled its move
     std::string whyHeld;
     Duration pause{0};  // after its last failed move
@@ -45,13 +46,9 @@ class Balancer {
     std::optional<Instant> awaySince;
     std::optional<std::pair<int64_t, Instant>> leastLag;  // of its move, in bytes, and since when
   };
-  struct Sample {
-    Instant at;
-    std::vector<SpaceReport> reports;
-  };
   struct Term {
     std::map<TopicIdPartition, Memo> memos;
-    std::shared_ptr<const Sample> older, newer;  // an hour apart, for the growth of partitions
+    std::map<TopicIdPartition, PartitionGrowth> growth;  // a round borrows it
     std::optional<Instant> foreignMoveAt;
     std::vector<TopicIdPartition> running;
     BalanceStatus status;

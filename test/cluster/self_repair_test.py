@@ -159,6 +159,20 @@ def test_a_blocked_repair_names_its_remedy_on_every_node():
         assert eventually(lambda: "balance-blocked" not in cluster.mq("doctor", "-J", check=False).stdout, WITHIN)
 
 
+def test_a_topic_that_has_filled_its_brokers_is_not_carried_to_the_others():
+    small = settings(disk_reserve_bytes=0, disk_free_min_bytes=1 << 20, balance_repair_after_ms=2000)
+    with disk_cluster(1, *QUICK, *small, nodes=1, brokers=4, size="32m") as cluster:
+        place(cluster.any(), "runaway", *[[2, 3]] * 3, **SEGMENTS)
+
+        def is_refused():
+            value = os.urandom(200_000)
+            return not all(send(cluster.leader("runaway", p), "runaway", p, batches=1, value=value, acks=1) for p in range(3))
+        assert eventually(is_refused, WITHIN)
+        # A balancer that takes the refusals for rest moves the topic after two of its hours, which are 4 s each.
+        assert not eventually(lambda: holders(cluster, "runaway") != {2, 3}, 12), notes(cluster)
+        assert "grow too fast" in notes(cluster)
+
+
 def test_a_full_broker_is_relieved_and_no_plan_fills_it():
     small = settings(disk_reserve_bytes=0, disk_free_min_bytes=1 << 20, balance_mode="off")
     with disk_cluster(1, *QUICK, *small, nodes=1, brokers=3, size="256m") as cluster:

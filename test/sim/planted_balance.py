@@ -11,7 +11,7 @@ import sys
 import planting
 
 ROUND, CLOCKS = "src/controller/balance_round.cc", "src/controller/balance_clocks.cc"
-LAYOUT = "src/controller/replica_layout.cc"
+LAYOUT, GROWTH = "src/controller/replica_layout.cc", "src/controller/partition_growth.cc"
 
 FAULTS = {
     "seeds: no delay": (CLOCKS, "drainedDelay() : times.delay", "drainedDelay() : times.delay / 10"),
@@ -26,7 +26,11 @@ FAULTS = {
     "unit: moves never end": (ROUND, "2 * partition->weight() > gap", "gap < 0"),
     "unit: a copy that counts is cancelled": (ROUND, "state.leader >= 0 && !counts(state.to)", "state.leader >= 0"),
     "unit: a leaderless move is cancelled": (ROUND, "state.leader >= 0 && !counts(state.to)", "!counts(state.to)"),
-    "unit: a runaway partition moves": (ROUND, "runaways_.insert(&partition);", "runaways_.clear();"),
+    "unit: a runaway partition moves": (ROUND, "partition.bytes + gainOf(partition) +", "partition.bytes +"),
+    "unit: growing partitions add up unseen": (ROUND, "growth_[move.to] += gainOf(partition);", ""),
+    "unit: unknown growth counts as none": (ROUND, "return !stateOf(partition).growth || !bearsGrowth", "return !bearsGrowth"),
+    "unit: a repair ignores growth": (ROUND, "anyLasts ? lasts(node)", "anyLasts ? suits(node)"),
+    "unit: refusing writes counts as rest": (GROWTH, "beforePause_ = perDay_;", "perDay_ = 0;"),
     "unit: no pace": (ROUND, "return input_.isPreview || traffic", "return !input_.isPreview || traffic"),
 }
 

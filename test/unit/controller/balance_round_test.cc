@@ -8,6 +8,7 @@
 
 #include "base/random.h"
 #include "controller/elections.h"
+#include "controller/partition_growth.h"
 #include "controller/reassign_plan.h"
 
 namespace mq::controller {
@@ -74,6 +75,17 @@ class BalancedCluster {
   RoundPlan plan() {
     measure();
     return planRound(input);
+  }
+
+  // Carries out the moves of one round, and returns their number.
+  size_t completeRound() {
+    const RoundPlan planned = plan();
+    for (const RoundPlan::Change& change : planned.changes) {
+      RoundInput::Partition& partition = input.partitions.at(change.move.partition);
+      partition.replicas = partition.inSync = change.replicas;
+      partition.leader = change.replicas.front();
+    }
+    return planned.changes.size();
   }
 
   int64_t bytesOn(int32_t node) const {
@@ -315,6 +327,86 @@ TEST_CASE("balance round: a partition that would fill the next broker too stays"
   CHECK(hasBlocked(cluster.plan(), "grow too fast"));
   for (auto& [name, partition] : cluster.input.partitions) partition.mode = config::BalanceMode::repair;
   CHECK(hasBlocked(cluster.plan(), "its topics are tiered"));
+}
+
+TEST_CASE("balance round: a target must bear a day of its own growth and of all that it gets") {
+  BalancedCluster cluster = fourBrokers();
+  cluster.capacities[1] = 10 * kGB;
+  cluster.input.brokers[4].isSpared = true;
+  cluster.input.whyResting = "only the goal disk";
+  for (int count = 0; count < 90; ++count) cluster.add("t", {2, 1}, kGB / 10).growth = 20 * kGB;
+  CHECK(cluster.plan().changes.size() == 3);
+  cluster.add("own", {3}, kGB).growth = 60 * kGB;
+  CHECK(cluster.plan().changes.empty());
+  CHECK(hasBlocked(cluster.plan(), "grow too fast"));
+  cluster.add("at-its-retention", {3}, kGB).growth = -500 * kGB;
+  CHECK(cluster.plan().changes.size() == 3);
+}
+
+TEST_CASE("balance round: a partition of unknown growth stays, and the status says why") {
+  BalancedCluster cluster = fourBrokers();
+  for (int count = 0; count < 10; ++count) cluster.add("t", {1, 2}, 9 * kGB).growth = std::nullopt;
+  RoundPlan plan = cluster.plan();
+  CHECK(plan.changes.empty());
+  CHECK(plan.notes.front().text.contains("full, and waits until the controller has seen how fast"));
+  CHECK(plan.notes.back().text.contains("some replicas stay until the controller has seen how fast"));
+  CHECK_FALSE(hasBlocked(plan, ""));
+  cluster.capacities[1] = 91 * kGB;
+  plan = cluster.plan();
+  CHECK(plan.changes.empty());
+  CHECK(hasBlocked(plan, "unknown while they refuse writes"));
+}
+
+TEST_CASE("balance round: a repair prefers a target that bears the growth, and takes any other") {
+  BalancedCluster cluster = fourBrokers();
+  cluster.addBroker(5, 1000 * kGB);
+  cluster.add("t", {1, 2, 3}, kGB).growth = 90 * kGB;
+  cluster.kill(3);
+  CHECK(cluster.plan().changes.at(0).replicas == Replicas{1, 2, 5});
+  cluster.capacities[5] = 100 * kGB;
+  CHECK(cluster.plan().changes.at(0).replicas == Replicas{1, 2, 4});
+}
+
+TEST_CASE("balance round: moves end while retention deletes segments, and a new broker is filled all the same") {
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    CAPTURE(seed);
+    Prng random(seed);
+    BalancedCluster cluster;
+    for (int32_t id = 1; id <= 4; ++id) cluster.addBroker(id, 1000 * kGB);
+    std::map<TopicPartition, std::pair<PartitionGrowth, int64_t>> logs;  // with the bytes of a round
+    for (int32_t count = 0; count < 60; ++count)
+      cluster.add("t", {1 + count % 3, 1 + (count + 1) % 3}, 10 * kGB + static_cast<int64_t>(random.below(kGB)));
+    for (const auto& [name, bytes] : cluster.sizes) logs[name].second = static_cast<int64_t>(random.below(kGB / 2));
+    size_t lateMoves = 0;
+    for (int round = 0; round < 288; ++round) {
+      for (auto& [name, log] : logs) {
+        int64_t& bytes = cluster.sizes.at(name);
+        bytes = 10 * kGB + (bytes + log.second) % kGB;
+        log.first.observe(bytes, kGB, {30min}, Instant() + round * 5min);
+        cluster.input.partitions.at(name).growth = log.first.perDay();
+      }
+      const size_t moves = cluster.completeRound();
+      if (round >= 72) lateMoves += moves;
+    }
+    CHECK(cluster.bytesOn(4) > 250 * kGB);
+    CHECK(lateMoves <= 2);
+  }
+}
+
+TEST_CASE("balance round: a partition keeps its growth while it refuses writes, and for an hour afterwards") {
+  const BalanceTimes times{30min};
+  PartitionGrowth growth;
+  const auto after = [&](Duration time, int64_t bytes) {
+    growth.observe(bytes, kGB, times, Instant() + time);
+    return growth.perDay();
+  };
+  CHECK_FALSE(after(0min, 0).has_value());
+  CHECK(after(60min, 10 * kGB) == 240 * kGB);
+  growth.pause();
+  CHECK(after(600min, 10 * kGB) == 240 * kGB);
+  CHECK(after(630min, 10 * kGB) == 240 * kGB);
+  CHECK(after(660min, 10 * kGB) == 0);
+  CHECK(after(720min, 0) == -24 * kGB);  // a trim counts as one segment
 }
 
 TEST_CASE("balance round: an operator's plan relieves a full broker, and fills none") {
