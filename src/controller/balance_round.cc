@@ -12,27 +12,47 @@ namespace {
 
 using metadata::MoveGoal;
 
-constexpr int64_t kIncomingWeightMax = 20 * kReplicaWeight;  // of one broker, unless that is a single move
+constexpr int64_t kIncomingBytesMax = int64_t{10} << 30;  // of one broker, unless that is a single move
 constexpr size_t kTargetsOfLeaderMax = 2;
 constexpr int64_t kUnevenWeight = 4 * kReplicaWeight;
 
 std::string bytesText(int64_t bytes) { return humanBytes(static_cast<uint64_t>(std::max<int64_t>(bytes, 0))); }
 std::string durationText(Duration time) { return humanDuration(static_cast<uint64_t>(time / 1ms)); }
 
+// The replicas that a broker receives at once. Each round plans all partitions, so with a fixed number the cost of a
+// repair would grow with their square.
+size_t incomingMax(const RoundInput& input) {
+  size_t replicas = 0;
+  for (const auto& [name, partition] : input.partitions) replicas += partition.replicas.size();
+  return std::max<size_t>(20, replicas / std::max<size_t>(input.brokers.size(), 1) / 8);
+}
+
 // The copies that brokers send and receive.
 class Traffic {
  public:
-  void add(int32_t leader, int32_t to, int64_t weight) {
-    incoming_[to] += weight;
+  explicit Traffic(size_t incomingMax) : incomingMax_(incomingMax) {}
+
+  void add(int32_t leader, int32_t to, int64_t bytes) {
+    ++incoming_[to].replicas;
+    incoming_[to].bytes += bytes;
     targets_[leader].insert(to);
   }
-  bool admits(int32_t leader, int32_t to, int64_t weight) {
-    const bool receives = incoming_[to] == 0 || incoming_[to] + weight <= kIncomingWeightMax;
-    return receives && (targets_[leader].contains(to) || targets_[leader].size() < kTargetsOfLeaderMax);
+  bool receives(int32_t to, int64_t bytes) {
+    const Incoming& incoming = incoming_[to];
+    return incoming.replicas == 0 || (incoming.replicas < incomingMax_ && incoming.bytes + bytes <= kIncomingBytesMax);
+  }
+  bool admits(int32_t leader, int32_t to, int64_t bytes) {
+    return receives(to, bytes) && (targets_[leader].contains(to) || targets_[leader].size() < kTargetsOfLeaderMax);
   }
 
  private:
-  std::map<int32_t, int64_t> incoming_;
+  struct Incoming {
+    size_t replicas = 0;
+    int64_t bytes = 0;
+  };
+
+  size_t incomingMax_;
+  std::map<int32_t, Incoming> incoming_;
   std::map<int32_t, std::set<int32_t>> targets_;
 };
 
@@ -110,8 +130,8 @@ class RoundPlanner : ReplicaLayout {
   void noteRunning(const Partition& partition, MoveGoal goal, Replacement move) {
     plan_.running.push_back(moveOf(partition, goal, move));
     leavingBytes_[move.from] += partition.bytes;
-    all_.add(stateOf(partition).leader, move.to, partition.weight());
-    if (goal == MoveGoal::repair) repairs_.add(stateOf(partition).leader, move.to, partition.weight());
+    all_.add(stateOf(partition).leader, move.to, partition.bytes);
+    if (goal == MoveGoal::repair) repairs_.add(stateOf(partition).leader, move.to, partition.bytes);
   }
   void begin(Partition& partition, MoveGoal goal, Replacement move) {
     replace(partition, move);
@@ -155,7 +175,7 @@ class RoundPlanner : ReplicaLayout {
   // A repair does not wait for the moves of other goals.
   bool isFree(const Partition& partition, MoveGoal goal, int32_t to) {
     Traffic& traffic = goal == MoveGoal::repair ? repairs_ : all_;
-    return input_.isPreview || traffic.admits(stateOf(partition).leader, to, partition.weight());
+    return input_.isPreview || traffic.admits(stateOf(partition).leader, to, partition.bytes);
   }
   // A target that has failed is tried again only where no other one is as good.
   std::optional<int32_t> freeTarget(const Partition& partition, MoveGoal goal, const auto& choose) {
@@ -469,7 +489,7 @@ class RoundPlanner : ReplicaLayout {
   std::vector<const State*> states_;   // in the order of chosen_
   std::map<int32_t, int64_t> growth_;  // of each broker in a day, at least 0
   std::set<std::pair<MoveGoal, std::string>> growthNotes_;
-  Traffic all_, repairs_;
+  Traffic all_{incomingMax(input_)}, repairs_{incomingMax(input_)};
   std::map<int32_t, int64_t> leavingBytes_;  // by broker
   std::map<std::pair<MoveGoal, std::string>, Wait> waits_;
   RoundPlan plan_;

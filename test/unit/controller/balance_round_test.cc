@@ -174,16 +174,32 @@ TEST_CASE("balance round: each move lowers the disorder, keeps the room and the 
       }
       std::map<std::pair<NodeId, bool>, std::vector<int64_t>> incoming;
       for (const BalanceStatus::Move& move : plan.running)
-        incoming[{move.to, move.goal == MoveGoal::repair}].push_back(move.bytes + kReplicaWeight);
-      for (const auto& [key, weights] : incoming)
-        REQUIRE((weights.size() == 1 ||
-                 std::accumulate(weights.begin(), weights.end(), int64_t{0}) <= 20 * kReplicaWeight));
+        incoming[{move.to, move.goal == MoveGoal::repair}].push_back(move.bytes);
+      for (const auto& [key, sizes] : incoming) {
+        REQUIRE(sizes.size() <= 20);
+        REQUIRE((sizes.size() == 1 || std::accumulate(sizes.begin(), sizes.end(), int64_t{0}) <= int64_t{10} << 30));
+      }
       for (auto& [name, partition] : cluster.input.partitions)
         if (partition.isMoving && random.chance(1, 2)) BalancedCluster::endMove(partition);
     }
   }
   for (const MoveGoal goal : {MoveGoal::repair, MoveGoal::disk, MoveGoal::racks, MoveGoal::spread})
     CHECK(moves[goal] > 20);
+}
+
+TEST_CASE("balance round: many small replicas take few rounds to repair or to spread") {
+  BalancedCluster cluster = fourBrokers();
+  for (int32_t count = 0; count < 2000; ++count)
+    cluster.add(fmt::format("t{}", count / 20), {1 + count % 4, 1 + (count + 1) % 4, 1 + (count + 2) % 4}, 1000);
+  SUBCASE("a dead broker") { cluster.kill(4); }
+  SUBCASE("a new broker") { cluster.addBroker(5, 100 * kGB); }
+  SUBCASE("four new brokers") {
+    for (int32_t id = 5; id <= 8; ++id) cluster.addBroker(id, 100 * kGB);
+  }
+  int rounds = 0;
+  while (cluster.completeRound() > 0) ++rounds;
+  CHECK(rounds >= 2);
+  CHECK(rounds <= 12);
 }
 
 TEST_CASE("balance round: a repair waits for the delay, the mode, a leader, an operator and an outage") {
