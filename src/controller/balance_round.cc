@@ -445,7 +445,7 @@ class RoundPlanner : ReplicaLayout {
     for (const auto& [topic, share] : brokers_.at(from).topics) {
       const int64_t surplus = share.holds - shareOf(to, topic).holds;
       if (choice != nullptr && surplus < rankOfChoice.first) continue;
-      for (Partition* partition : share.chosen) {
+      for (const auto& [key, partition] : share.chosen) {
         const std::pair rank(surplus, partition->bytes);
         if ((choice != nullptr && rank <= rankOfChoice) || 2 * partition->weight() > gap ||
             hasBroker(partition->next, to))

@@ -107,9 +107,13 @@ class WishPlanner : ReplicaLayout {
   void evenOut(int64_t PlannedLoad::* load, bool (WishPlanner::*move)(size_t topic, int32_t from, int32_t to)) {
     const auto total = [&](int32_t node) { return brokers_.at(node).*load; };
     const auto moveOfAnyTopic = [&](int32_t from, int32_t to) {
-      return std::ranges::any_of(brokers_.at(from).topics, [&](const auto& share) {
-        return share.second.*load > shareOf(to, share.first).*load && (this->*move)(share.first, from, to);
-      });
+      const std::map<size_t, Share>& shares = brokers_.at(from).topics;
+      size_t& topic = nextTopic_[{from, to}];
+      for (auto share = shares.lower_bound(topic); share != shares.end(); ++share) {
+        topic = share->first;
+        if (share->second.*load > shareOf(to, topic).*load && (this->*move)(topic, from, to)) return true;
+      }
+      return false;
     };
     for (bool hasMoved = true; hasMoved;) {
       hasMoved = false;
@@ -121,6 +125,8 @@ class WishPlanner : ReplicaLayout {
   }
   // From the broker with most to the one with least. A pair without a move is not tried again.
   bool moveWhileUneven(const auto& loadOf, const auto& totalOf, const auto& move) {
+    nextTopic_.clear();
+    nextPartition_.clear();
     std::set<std::pair<int32_t, int32_t>> tried;
     const auto moveNext = [&] {
       std::vector<std::tuple<int64_t, int64_t, int32_t>> byLoad;
@@ -140,29 +146,53 @@ class WishPlanner : ReplicaLayout {
     return hasMoved;
   }
 
+  // The next partition of the topic on `from` that suits a move to `to`, or null.
+  Partition* findNext(size_t topic, Replacement move, const auto& suits) {
+    const std::map<int64_t, Partition*>& chosen = shareOf(move.from, topic).chosen;
+    int64_t& key = nextPartition_.try_emplace({topic, move.from, move.to}, INT64_MIN).first->second;
+    const auto found =
+        std::find_if(chosen.lower_bound(key), chosen.end(), [&](const auto& entry) { return suits(*entry.second); });
+    key = found == chosen.end() ? INT64_MAX : found->first;
+    return found == chosen.end() ? nullptr : found->second;
+  }
+
   bool moveOne(size_t topic, int32_t from, int32_t to) {
-    for (Partition* partition : shareOf(from, topic).chosen) {
-      if (hasBroker(partition->next, to) || !keepsRacks(*partition, {from, to}) || !hasRoom(to, *partition, lowMark()))
-        continue;
-      replace(*partition, {from, to});
-      return true;
-    }
-    return false;
+    Partition* partition = findNext(topic, {from, to}, [&](const Partition& one) {
+      return !hasBroker(one.next, to) && keepsRacks(one, {from, to}) && hasRoom(to, one, lowMark());
+    });
+    if (partition != nullptr) replace(*partition, {from, to});
+    return partition != nullptr;
+  }
+
+  // The brokers that share a partition of the topic with this one. Moving leaders does not change them.
+  const std::set<int32_t>& followersOf(size_t topic, int32_t leader) {
+    const auto [entry, isNew] = followers_.try_emplace({topic, leader});
+    if (isNew)
+      for (const auto& [key, partition] : shareOf(leader, topic).chosen)
+        entry->second.insert(partition->next.begin(), partition->next.end());
+    return entry->second;
   }
 
   // If `to` follows none of the partitions of `from`, brokers in between each take one partition and give another.
   bool moveLeader(size_t topic, int32_t from, int32_t to) {
     if (shareOf(to, topic).chosen.empty()) return false;
+    const auto isLedBy = [&](const Partition& partition, int32_t node) {
+      return partition.next.front() == node && (wish_.balance || partition.next != partition.present);
+    };
     std::map<int32_t, Partition*> taken = {{from, nullptr}};
     Replicas reached = {from};
     for (size_t i = 0; i < reached.size() && !taken.contains(to); ++i) {
-      for (Partition* partition : shareOf(reached[i], topic).chosen) {
-        if (partition->next.front() != reached[i] || (!wish_.balance && partition->next == partition->present))
-          continue;
-        for (int32_t node : partition->next)
-          if (isOpen(node) && taken.emplace(node, partition).second) reached.push_back(node);
-        if (hasBroker(partition->next, to)) break;
-      }
+      const int32_t leader = reached[i];
+      const auto reaches = [&](int32_t node) {
+        Partition* partition = findNext(topic, {leader, node}, [&](const Partition& one) {
+          return isLedBy(one, leader) && hasBroker(one.next, node);
+        });
+        if (partition != nullptr) taken.emplace(node, partition);
+        return partition != nullptr;
+      };
+      if (reaches(to)) break;
+      for (const int32_t node : followersOf(topic, leader))
+        if (isOpen(node) && !taken.contains(node) && reaches(node)) reached.push_back(node);
     }
     if (!taken.contains(to)) return false;
     for (int32_t node = to; node != from;) {
@@ -176,6 +206,10 @@ class WishPlanner : ReplicaLayout {
   }
 
   const PlanWish& wish_;
+  // Where the searches of one moveWhileUneven() go on. Beginning anew for each move would take quadratic time.
+  std::map<std::pair<int32_t, int32_t>, size_t> nextTopic_;
+  std::map<std::tuple<size_t, int32_t, int32_t>, int64_t> nextPartition_;
+  std::map<std::pair<size_t, int32_t>, std::set<int32_t>> followers_;
 };
 
 }  // namespace

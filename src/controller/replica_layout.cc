@@ -34,8 +34,7 @@ ReplicaLayout::ReplicaLayout(const Racks& open, const Racks& others, const Assig
     const Partition partition{name, topics_ - 1, replicas, replicas, size == largest.end() ? 0 : size->second};
     count(partition, 1);
     if (chosen != nullptr && !chosen->contains(name)) continue;
-    chosen_.push_back(partition);
-    for (const int32_t node : replicas) brokers_[node].topics[partition.topic].chosen.push_back(&chosen_.back());
+    enqueue(chosen_.emplace_back(partition));
   }
 }
 
@@ -122,7 +121,7 @@ Replicas ReplicaLayout::fullBrokers() const {
 std::vector<ReplicaLayout::Partition*> ReplicaLayout::largestOn(int32_t node) const {
   std::vector<Partition*> held;
   for (const auto& [topic, share] : brokers_.at(node).topics)
-    for (Partition* partition : share.chosen)
+    for (const auto& [key, partition] : share.chosen)
       if (partition->bytes > 0) held.push_back(partition);
   std::ranges::stable_sort(held, std::greater(), &Partition::bytes);
   return held;
@@ -141,17 +140,27 @@ void ReplicaLayout::count(const Partition& partition, int64_t by) {
 
 // A new replica is the first to move again, which copies nothing more. The partition's old ones are the last, so that
 // new brokers do not share all their partitions with each other.
-void ReplicaLayout::set(Partition& partition, Replicas replicas) {
-  if (!std::ranges::is_permutation(replicas, partition.next)) {
-    for (const int32_t node : partition.next) std::erase(brokers_[node].topics[partition.topic].chosen, &partition);
-    for (const int32_t node : replicas) {
-      std::vector<Partition*>& chosen = brokers_[node].topics[partition.topic].chosen;
-      chosen.insert(hasBroker(partition.present, node) ? chosen.end() : chosen.begin(), &partition);
-    }
+int64_t ReplicaLayout::keyOf(const Partition& partition, int32_t node) {
+  return hasBroker(partition.present, node) ? partition.turn : -partition.turn;
+}
+
+void ReplicaLayout::enqueue(Partition& partition) {
+  partition.turn = ++turns_;
+  for (const int32_t node : partition.next) {
+    auto& chosen = brokers_[node].topics[partition.topic].chosen;
+    chosen.emplace_hint(chosen.end(), keyOf(partition, node), &partition);
   }
+}
+
+void ReplicaLayout::set(Partition& partition, Replicas replicas) {
+  const bool changesBrokers = !std::ranges::is_permutation(replicas, partition.next);
+  if (changesBrokers)
+    for (const int32_t node : partition.next)
+      brokers_[node].topics[partition.topic].chosen.erase(keyOf(partition, node));
   count(partition, -1);
   partition.next = std::move(replicas);
   count(partition, 1);
+  if (changesBrokers) enqueue(partition);
 }
 
 void ReplicaLayout::replace(Partition& partition, Replacement move) {

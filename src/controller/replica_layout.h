@@ -45,10 +45,11 @@ class ReplicaLayout {
     const Replicas& present;
     Replicas next;
     int64_t bytes = 0;  // of its largest replica
+    int64_t turn = 0;   // higher for each partition whose brokers have changed later
     int64_t weight() const { return bytes + kReplicaWeight; }
   };
-  struct Share : PlannedLoad {  // of one broker in one topic
-    std::vector<Partition*> chosen;
+  struct Share : PlannedLoad {             // of one broker in one topic
+    std::map<int64_t, Partition*> chosen;  // in the order in which they should move
   };
   struct Broker : PlannedLoad {
     std::optional<int32_t> rack;
@@ -98,7 +99,10 @@ class ReplicaLayout {
 
  private:
   void count(const Partition& partition, int64_t by);
+  void enqueue(Partition& partition);
+  static int64_t keyOf(const Partition& partition, int32_t node);  // in Share::chosen
 
+  int64_t turns_ = 0;
   const Share noShare_ = {};
   const int32_t highPercent_;
 };
