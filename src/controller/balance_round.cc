@@ -65,6 +65,8 @@ class RoundPlanner : ReplicaLayout {
     for (const auto& [name, state] : input.partitions)
       for (const int32_t node : state.replicas) growth_[node] += state.growth.value_or(0);
     for (auto& [node, growth] : growth_) growth = std::max<int64_t>(growth, 0);
+    for (const Partition& partition : chosen_)
+      replicasOfTopic_[partition.topic] += static_cast<double>(partition.next.size());
   }
 
   RoundPlan run() && {
@@ -96,6 +98,17 @@ class RoundPlanner : ReplicaLayout {
     size_t count = 0;
     bool isBlocked = false;
   };
+
+  // The replicas that one broker could give to another for `spread`. A queue has a list for each topic, with the
+  // largest replica last. Within a kind, the order does not depend on what the target lacks.
+  struct OfferKind {
+    bool isFirst = false;  // in the partition's list of replicas
+    bool isLarge = false;  // above the broker's mean
+    auto operator<=>(const OfferKind&) const = default;
+  };
+  using OfferRank = std::tuple<double, int64_t, int64_t>;
+  using OfferQueue = std::multimap<OfferRank, std::vector<Partition*>, std::greater<>>;
+  using Offers = std::map<OfferKind, OfferQueue>;
 
   const State& stateOf(const Partition& partition) const {
     return *states_[static_cast<size_t>(&partition - chosen_.data())];
@@ -433,41 +446,102 @@ class RoundPlanner : ReplicaLayout {
     if (isKeptOffByGrowth(partition, ideal->to)) noteGrowth(partition, MoveGoal::racks, ideal->to);
   }
 
+  // --- spread
+
   double fillOf(int32_t node, int64_t moreBytes) const {
     return static_cast<double>(brokers_.at(node).bytes + moreBytes) /
            static_cast<double>(brokers_.at(node).capacity() + 1);
   }
 
-  bool spreadOne(int32_t from, int32_t to) {
-    const int64_t gap = brokers_.at(from).weight() - brokers_.at(to).weight();
-    Partition* choice = nullptr;
-    std::pair<int64_t, int64_t> rankOfChoice;
-    for (const auto& [topic, share] : brokers_.at(from).topics) {
-      const int64_t surplus = share.holds - shareOf(to, topic).holds;
-      if (choice != nullptr && surplus < rankOfChoice.first) continue;
-      for (const auto& [key, partition] : share.chosen) {
-        const std::pair rank(surplus, partition->bytes);
-        if ((choice != nullptr && rank <= rankOfChoice) || 2 * partition->weight() > gap ||
-            hasBroker(partition->next, to))
-          continue;
-        if (!keepsRacks(*partition, {from, to}) || !hasRoom(to, *partition, lowMark()) ||
-            !isFree(*partition, MoveGoal::spread, to))
-          continue;
-        if (fillOf(to, partition->bytes) > std::max(fillOf(from, -partition->bytes), 0.5)) continue;
-        if (!mayMove(*partition, MoveGoal::spread, from)) continue;
-        if (isKeptOffByGrowth(*partition, to)) noteGrowth(*partition, MoveGoal::spread, to);
-        if (!mayReceive(*partition, MoveGoal::spread, to)) continue;
-        choice = partition;
-        rankOfChoice = rank;
+  // Of the topic: what the move takes off its unevenness, as a share of its replicas. Then the broker's surplus of its
+  // leaders, up to 2, if the move takes the first replica. Then the bytes.
+  OfferRank rankOf(const Partition& partition, Replacement move) const {
+    const Share &source = shareOf(move.from, partition.topic), &target = shareOf(move.to, partition.topic);
+    const int64_t leads = partition.next.front() == move.from ? source.leads - target.leads : 0;
+    return {static_cast<double>(source.holds - target.holds - 1) / replicasOfTopic_[partition.topic],
+            std::clamp<int64_t>(leads, 0, 2), partition.bytes};
+  }
+  double meanBytesOn(int32_t node) const {
+    return static_cast<double>(brokers_.at(node).bytes) /
+           static_cast<double>(std::max<int64_t>(brokers_.at(node).holds, 1));
+  }
+
+  Offers offersOf(Replacement move) const {
+    Offers offers;
+    const double mean = meanBytesOn(move.from);
+    for (const auto& [topic, share] : brokers_.at(move.from).topics) {
+      std::map<OfferKind, std::vector<Partition*>> kinds;
+      for (const auto& [key, partition] : share.chosen | std::views::reverse)
+        if (!hasBroker(partition->next, move.to))
+          kinds[{partition->next.front() == move.from, static_cast<double>(partition->bytes) > mean}].push_back(
+              partition);
+      for (auto& [kind, partitions] : kinds) {
+        std::ranges::stable_sort(partitions, {}, &Partition::bytes);
+        const OfferRank rank = rankOf(*partitions.back(), move);
+        offers[kind].emplace(rank, std::move(partitions));
       }
     }
-    if (choice != nullptr) begin(*choice, MoveGoal::spread, {from, to});
-    return choice != nullptr;
+    return offers;
+  }
+
+  bool maySpread(const Partition& partition, Replacement move) {
+    const auto [from, to] = move;
+    if (2 * partition.weight() > brokers_.at(from).weight() - brokers_.at(to).weight()) return false;
+    if (!mayMove(partition, MoveGoal::spread, from) || !keepsRacks(partition, move)) return false;
+    if (!hasRoom(to, partition, lowMark())) return false;
+    if (fillOf(to, partition.bytes) > std::max(fillOf(from, -partition.bytes), 0.5)) return false;
+    if (isKeptOffByGrowth(partition, to)) noteGrowth(partition, MoveGoal::spread, to);
+    if (!mayReceive(partition, MoveGoal::spread, to)) return false;
+    // If the partition's leader is busy, one with another leader does as well, unless the move is for the leader.
+    const bool isSkipped = partition.next.front() != from && all_.receives(to, partition.bytes) &&
+                           !isFree(partition, MoveGoal::spread, to);
+    hasSkipped_ |= isSkipped;
+    return !isSkipped;
+  }
+
+  // The ranks were right when they were stored, and the moves since then have lowered some.
+  Partition* bestIn(OfferQueue& queue, Replacement move) {
+    while (!queue.empty()) {
+      std::vector<Partition*>& partitions = queue.begin()->second;
+      while (!partitions.empty() && !maySpread(*partitions.back(), move)) partitions.pop_back();
+      if (!partitions.empty() && rankOf(*partitions.back(), move) >= queue.begin()->first) return partitions.back();
+      auto offer = queue.extract(queue.begin());
+      if (offer.mapped().empty()) continue;
+      offer.key() = rankOf(*offer.mapped().back(), move);
+      queue.insert(std::move(offer));
+    }
+    return nullptr;
+  }
+
+  // The new replica takes the place of the old one in the list, so the choice of the partition also decides who leads.
+  // Weights alone would let the target fill up with empty replicas, or take all the others. So large ones go first
+  // only while its replicas are smaller than those of the source. If the best move has to wait, no other overtakes it.
+  bool spreadOne(Replacement move, Offers& offers) {
+    const bool lacksBytes = meanBytesOn(move.to) < meanBytesOn(move.from);
+    const bool lacksLeaders = brokers_.at(move.from).leads - brokers_.at(move.to).leads >= 2;
+    Partition* choice = nullptr;
+    std::pair<bool, OfferRank> rankOfChoice;
+    for (auto& [kind, queue] : offers) {
+      Partition* partition = bestIn(queue, move);
+      if (partition == nullptr) continue;
+      const auto [share, leads, bytes] = rankOf(*partition, move);
+      const bool evensLeaders = leads == 2 || (leads == 1 && lacksLeaders);
+      const int64_t forLeaders = evensLeaders ? 1 : -int64_t{kind.isFirst};
+      const std::pair rank(lacksBytes && kind.isLarge && share >= 0,
+                           OfferRank(share, forLeaders, lacksBytes ? bytes : -bytes));
+      if (choice != nullptr && rank <= rankOfChoice) continue;
+      choice = partition;
+      rankOfChoice = rank;
+    }
+    if (choice == nullptr || !isFree(*choice, MoveGoal::spread, move.to)) return false;
+    if (hasSkipped_ && std::get<1>(rankOfChoice.second) < 0) return false;  // a skipped one may spare the leaders
+    begin(*choice, MoveGoal::spread, move);
+    return true;
   }
 
   // From the heaviest broker to the lightest. A pair without a move is not tried again.
   void spread() {
-    std::set<std::pair<int32_t, int32_t>> tried;
+    std::map<std::pair<int32_t, int32_t>, Offers> offers;
     const auto weightOf = [&](int32_t node) { return brokers_.at(node).weight(); };
     const auto spreadNext = [&] {
       Replicas byWeight = open_;
@@ -476,8 +550,10 @@ class RoundPlanner : ReplicaLayout {
         const int64_t tolerated = std::max(weightOf(from) / 5, kUnevenWeight);
         for (const int32_t to : byWeight) {
           if (weightOf(from) - weightOf(to) <= tolerated) break;
-          if (!tried.contains({from, to}) && spreadOne(from, to)) return true;
-          tried.emplace(from, to);
+          const auto [entry, isNew] = offers.try_emplace({from, to});
+          if (isNew) entry->second = offersOf({from, to});
+          if (spreadOne({from, to}, entry->second)) return true;
+          entry->second.clear();
         }
       }
       return false;
@@ -486,10 +562,12 @@ class RoundPlanner : ReplicaLayout {
   }
 
   const RoundInput& input_;
-  std::vector<const State*> states_;   // in the order of chosen_
+  std::vector<const State*> states_;  // in the order of chosen_
+  std::vector<double> replicasOfTopic_ = std::vector<double>(topics_);
   std::map<int32_t, int64_t> growth_;  // of each broker in a day, at least 0
   std::set<std::pair<MoveGoal, std::string>> growthNotes_;
   Traffic all_{incomingMax(input_)}, repairs_{incomingMax(input_)};
+  bool hasSkipped_ = false;                  // `spread` has passed over a partition whose leader is busy
   std::map<int32_t, int64_t> leavingBytes_;  // by broker
   std::map<std::pair<MoveGoal, std::string>, Wait> waits_;
   RoundPlan plan_;

@@ -202,6 +202,53 @@ TEST_CASE("balance round: many small replicas take few rounds to repair or to sp
   CHECK(rounds <= 12);
 }
 
+TEST_CASE("balance round: new brokers take their share of each topic's leaders, and few replicas move twice") {
+  constexpr int32_t kPartitions = 60;
+  for (const auto& [before, after] : {std::pair(2, 3), {3, 4}, {3, 5}, {3, 6}, {4, 5}, {6, 10}}) {
+    for (uint64_t seed = 1; seed <= 10; ++seed) {
+      INFO(fmt::format("from {} to {} brokers, seed {}", before, after, seed));
+      Prng random(seed);
+      BalancedCluster cluster;
+      for (int32_t id = 1; id <= after; ++id) cluster.addBroker(id, 10'000 * kGB);
+      for (int32_t count = 0; count < 2 * kPartitions; ++count) {
+        Replicas replicas;
+        for (int32_t i = 0; i < std::min(before, 3); ++i) replicas.push_back(1 + (count + i) % before);
+        const uint64_t bytesMax = seed % 2 == 0 ? 1000 : 5 * kGB;
+        cluster.add(count < kPartitions ? "a" : "b", replicas, static_cast<int64_t>(random.below(bytesMax)));
+      }
+      size_t moves = 0, onNewBrokers = 0;
+      while (const size_t more = cluster.completeRound()) moves += more;
+      std::map<std::pair<std::string, int32_t>, int32_t> leads;
+      for (const auto& [name, partition] : cluster.input.partitions) {
+        ++leads[{name.topic, partition.replicas.front()}];
+        for (const int32_t node : partition.replicas) onNewBrokers += node > before;
+      }
+      CHECK(leads.size() == 2 * static_cast<size_t>(after));
+      for (const auto& [where, count] : leads) {
+        CHECK(count * after >= kPartitions / 2);
+        CHECK(count * after <= kPartitions * 3 / 2);
+      }
+      CHECK(moves <= onNewBrokers + onNewBrokers / 10);
+    }
+  }
+}
+
+TEST_CASE("balance round: a new broker takes its share of the records beside many empty partitions") {
+  BalancedCluster cluster = fourBrokers();
+  const auto rotated = [](int32_t count) { return Replicas{1 + count % 3, 1 + (count + 1) % 3, 1 + (count + 2) % 3}; };
+  int32_t partitionsOfTopic = 1, partitionsOfEmpty = 50;
+  SUBCASE("topics of one partition") {}
+  SUBCASE("topics of three") { partitionsOfTopic = 3; }
+  SUBCASE("the empty topics have one partition too") { partitionsOfEmpty = 1; }
+  for (int32_t count = 0; count < 100; ++count)
+    cluster.add(fmt::format("empty{}", count / partitionsOfEmpty), rotated(count), 0);
+  for (int32_t count = 0; count < 12; ++count)
+    cluster.add(fmt::format("t{}", count / partitionsOfTopic), rotated(count), 200'000);
+  while (cluster.completeRound() > 0) continue;
+  CHECK(cluster.bytesOn(4) >= 7 * 200'000);
+  CHECK(cluster.bytesOn(4) <= 10 * 200'000);
+}
+
 TEST_CASE("balance round: a repair waits for the delay, the mode, a leader, an operator and an outage") {
   BalancedCluster cluster = fourBrokers();
   RoundInput::Partition& partition = cluster.add("t", {1, 2, 3}, kGB);
