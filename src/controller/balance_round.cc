@@ -242,7 +242,7 @@ class RoundPlanner : ReplicaLayout {
     for (const Partition& partition : chosen_) {
       const State& state = stateOf(partition);
       Replicas holders = state.replicas;
-      if (state.goal != MoveGoal::none) holders.push_back(state.from);
+      holders.insert(holders.end(), state.leaving.begin(), state.leaving.end());
       for (const int32_t node : holders) {
         if (!isLost(state, node) && !(input_.brokers.contains(node) && input_.brokers.at(node).isDown)) continue;
         ++held[node].replicas;
@@ -276,8 +276,12 @@ class RoundPlanner : ReplicaLayout {
 
   void repair() {
     std::vector<Partition*> broken;
-    for (Partition& partition : chosen_)
-      if (stateOf(partition).goal == MoveGoal::none && lostReplica(stateOf(partition))) broken.push_back(&partition);
+    for (Partition& partition : chosen_) {
+      const State& state = stateOf(partition);
+      const bool hasLostSource =
+          state.leader < 0 && std::ranges::any_of(state.leaving, [&](int32_t node) { return isLost(state, node); });
+      if (state.goal == MoveGoal::none && (lostReplica(state) || hasLostSource)) broken.push_back(&partition);
+    }
     std::ranges::stable_sort(broken, {}, [&](const Partition* partition) { return stateOf(*partition).inSync.size(); });
     int64_t up = 0, all = 0;
     for (const auto& [node, broker] : input_.brokers) {

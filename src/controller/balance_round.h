@@ -29,7 +29,8 @@ struct RoundInput {
     bool isOverdue() const { return isDown && downFor >= delay; }
   };
   struct Partition {
-    Replicas replicas;  // once its reassignment has ended
+    Replicas replicas;      // once its reassignment has ended
+    Replicas leaving = {};  // that reassignment removes them
     Replicas inSync = {}, eligible = {};
     Replicas lostDisks = {};  // their disks are overdue
     int32_t leader = -1;

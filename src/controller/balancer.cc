@@ -133,6 +133,7 @@ struct Balancer::Round {
  private:
   static RoundInput::Partition partitionOf(const metadata::Partition& stored) {
     RoundInput::Partition partition{.replicas = numbersOf(stored.replicas),
+                                    .leaving = numbersOf(stored.removing),
                                     .inSync = numbersOf(stored.isr),
                                     .eligible = numbersOf(stored.eligibleLeaders),
                                     .leader = stored.leader.value(),

@@ -97,7 +97,8 @@ class Doctor {
     for (const TopicFacts& topic : facts.topics)
       for (const PartitionFacts& partition : topic.partitions)
         for (const int32_t id : partition.replicas) {
-          (has(partition.removing, id) ? losingReplicas_ : keepingReplicas_).insert(id);
+          // A move needs a leader to copy from. Without one, this may be the last copy.
+          (has(partition.removing, id) && partition.leader >= 0 ? losingReplicas_ : keepingReplicas_).insert(id);
           if (!live_.contains(id)) result_.brokersDown.insert(id);
         }
   }
@@ -292,7 +293,9 @@ class Doctor {
         finding.involves = brokerSubjects({node.id});
         finding.next = finding.involves.front().explainCommand();
         if (!isLeaving(node)) return;
-        finding.advice = "it keeps no replicas; if it is being removed, finish that; see: mq help broker decommission";
+        finding.advice =
+            losingReplicas_.contains(node.id) ? "its replicas are being moved away" : "it keeps no replicas";
+        finding.advice += "; if it is being removed, finish that; see: mq help broker decommission";
         finding.adviceCommand.clear();
       };
       if (!live_.contains(node.id)) {

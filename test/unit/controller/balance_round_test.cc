@@ -47,6 +47,7 @@ class BalancedCluster {
     std::ranges::replace(partition.replicas, from, to);
     partition.isMoving = true;
     partition.goal = goal;
+    partition.leaving = {from};
     partition.from = from;
     partition.to = to;
   }
@@ -55,6 +56,7 @@ class BalancedCluster {
     if (!hasBroker(partition.inSync, partition.to)) partition.inSync.push_back(partition.to);
     partition.leader = partition.inSync.front();
     partition.isMoving = false;
+    partition.leaving.clear();
     partition.goal = MoveGoal::none;
   }
 
@@ -296,6 +298,17 @@ TEST_CASE("balance round: in an outage, a partition that refuses writes is repai
   CHECK(cluster.plan().changes.size() == 1);
   cluster.kill(5);
   CHECK(cluster.plan().changes.empty());
+}
+
+TEST_CASE("balance round: a dead broker holds the replica that an operator's move is to remove") {
+  BalancedCluster cluster = fourBrokers();
+  RoundInput::Partition& partition = cluster.add("t", {3}, kGB);
+  cluster.kill(3);
+  BalancedCluster::beginMove(partition, MoveGoal::none, 3, 1);
+  const RoundPlan plan = cluster.plan();
+  CHECK(plan.changes.empty());
+  CHECK(hasBlocked(plan, "there is no leader to copy from"));
+  for (const BalanceStatus::Note& note : plan.notes) CHECK_FALSE(note.text.contains("no replicas"));
 }
 
 TEST_CASE("balance round: a busy broker is no reason to lose a rack") {

@@ -309,6 +309,19 @@ TEST_CASE("diagnosis: a broker whose replicas are moving away is neither resumed
     for (const char* word : {"start", "resume", "check"}) CHECK_FALSE(has(one.todo(), word));
 }
 
+TEST_CASE("diagnosis: a broker with a last copy is to be started, although a move is to remove that copy") {
+  Facts facts = healthy();
+  facts.nodes.push_back(node(4));
+  facts.nodes[3].isFenced = true;
+  facts.nodes[3].unreachable = "no answer";
+  facts.topics[0].partitions[0] = {.leader = -1, .replicas = {3, 4}, .inSync = {4}, .adding = {3}, .removing = {4}};
+  const std::vector<Finding> findings = findingsOf(facts);
+  const auto fenced = std::ranges::find(findings, "broker-fenced", &Finding::cause);
+  REQUIRE(fenced != findings.end());
+  CHECK(has(fenced->todo(), "start the broker"));
+  CHECK_FALSE(has(fenced->todo(), "no replicas"));
+}
+
 TEST_CASE("diagnosis: a frozen broker is one cause, and hides no other stalled node") {
   Facts facts = healthy();
   facts.nodes[2].isFenced = facts.nodes[2].isSilent = true;
