@@ -48,6 +48,21 @@ def test_a_dead_broker_is_replaced_through_a_failover_and_returns():
         assert len(cluster.mq("consume", "t", "-e", "-f", r"%o\n").stdout.split()) == 12
 
 
+def test_a_move_changes_the_replication_factor_for_no_command(tmp_path):
+    with Quorum(1, *QUICK, brokers=4, prepare=with_api) as cluster:
+        slow_repair(cluster, 4)
+        assert json.loads(cluster.mq("topic", "list", "-J").stdout)["replicas"] == 3
+        assert cluster[2].api.get("/topics/t")["replication_factor"] == 3
+        exported = tmp_path / "exported.toml"
+        exported.write_text(cluster.mq("export").stdout)
+        assert "replicas = 3" in exported.read_text()
+        cluster.mq("apply", str(exported), "--dry-run")
+        cluster.mq("topic", "clone", "t", "copy")
+        assert len(cluster.describe("copy")[0]["replicas"]) == 3
+        cluster.mq("topic", "diff", "t", "copy", "--no-records")
+        assert holders(cluster, "t") == {2, 3, 4, 5}
+
+
 def test_one_setting_stops_the_moves_and_the_status_becomes_a_preview():
     with Quorum(1, *QUICK, brokers=4) as cluster:
         slow_repair(cluster, 4)

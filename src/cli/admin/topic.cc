@@ -66,6 +66,7 @@ int runList(const Arguments& arguments) {
   auto metadata = client.metadata(nullptr);
   if (!arguments.has("internal")) std::erase_if(metadata.topics, [](const auto& topic) { return topic.isInternal; });
   const PartitionSizes sizes(client, arguments, metadata);
+  dropLeavingReplicas(client, metadata);
   std::map<std::pair<int64_t, std::string>, const wire::MetadataResponse::MetadataResponseTopic*> sorted;
   for (const auto& topic : metadata.topics) {
     const int64_t size = order == "bytes" ? sizes.of(topic) : order == "partitions" ? std::ssize(topic.partitions) : 0;

@@ -16,14 +16,6 @@ namespace {
 using BytesByPartition = std::map<TopicPartition, int64_t>;
 constexpr std::chrono::seconds kSizesTimeout{2};
 
-// A denied request would appear in the audit trail and among the findings of the broker.
-bool maySeeSizes(Client& client) try {
-  const auto cluster = client.call(wire::DescribeClusterRequest{.includeClusterAuthorizedOperations = true});
-  return (cluster.clusterAuthorizedOperations & 1 << static_cast<int>(metadata::AclOperation::describe)) != 0;
-} catch (const CommandError&) {
-  return false;
-}
-
 BytesByPartition requestSizes(Client& client, const wire::DescribeLogDirsRequest& request) try {
   BytesByPartition bytes;
   for (const LogDirectory& directory : logDirectories(client, Client::kAnyBroker, request))
@@ -49,6 +41,13 @@ std::map<std::string, int64_t> requestTieredSizes(Client& client) try {
 
 }  // namespace
 
+bool mayDescribeCluster(Client& client) try {
+  const auto cluster = client.call(wire::DescribeClusterRequest{.includeClusterAuthorizedOperations = true});
+  return (cluster.clusterAuthorizedOperations & 1 << static_cast<int>(metadata::AclOperation::describe)) != 0;
+} catch (const CommandError&) {
+  return false;
+}
+
 PartitionSizes::PartitionSizes(Client& client, const Arguments& arguments, const wire::MetadataResponse& metadata) {
   std::map<int32_t, wire::DescribeLogDirsRequest> requests;  // by leader
   for (const auto& topic : metadata.topics) {
@@ -57,7 +56,7 @@ PartitionSizes::PartitionSizes(Client& client, const Arguments& arguments, const
       if (topics) topicEntry(*topics, topic.name.value_or("")).partitions.push_back(partition.partitionIndex);
     }
   }
-  if (requests.empty() || !maySeeSizes(client)) return;
+  if (requests.empty() || !mayDescribeCluster(client)) return;
   tiered_ = requestTieredSizes(client);
   // The only broker is asked where it was reached: inside a container its advertised address may not work.
   if (metadata.brokers.size() == 1) {

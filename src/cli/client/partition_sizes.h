@@ -5,6 +5,10 @@
 
 namespace mq::cli {
 
+// Ask before an optional request that needs this right. A denied one would appear in the audit trail and among the
+// findings of the broker.
+bool mayDescribeCluster(Client& client);
+
 class PartitionSizes {
  public:
   // Asks the leaders of the topics in `metadata`, all at once.

@@ -1,10 +1,13 @@
 #include "cli/client/topic_layout.h"
 
 #include "cli/client/failover.h"
+#include "cli/client/partition_sizes.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "wire/describe_configs_request.h"
 #include "wire/describe_configs_response.h"
+#include "wire/list_partition_reassignments_request.h"
+#include "wire/list_partition_reassignments_response.h"
 
 namespace mq::cli {
 namespace {
@@ -34,9 +37,30 @@ size_t TopicLayout::batchBytesMax() const {
   return static_cast<size_t>(found == settings.end() ? kDefault : integerOf(found->second).value_or(kDefault));
 }
 
-std::optional<TopicLayout> findLayout(Client& client, const std::string& topic) {
+void dropLeavingReplicas(Client& client, wire::MetadataResponse& metadata) {
+  constexpr int32_t kTimeoutMs = 2000;                      // without a quorum, the broker waits that long
+  std::map<TopicPartition, std::vector<int32_t>*> lagging;  // a move ends when all replicas are in sync
+  for (auto& topic : metadata.topics)
+    for (auto& partition : topic.partitions)
+      if (partition.isrNodes.size() < partition.replicaNodes.size())
+        lagging[{topic.name.value_or(""), partition.partitionIndex}] = &partition.replicaNodes;
+  using Request = wire::ListPartitionReassignmentsRequest;
+  if (lagging.empty() || client.versionOf<Request>() < 0 || !mayDescribeCluster(client)) return;
+  for (const auto response = client.call(Request{.timeoutMs = kTimeoutMs}); const auto& topic : response.topics) {
+    for (const auto& moving : topic.partitions) {
+      const auto replicas = lagging.find({topic.name, moving.partitionIndex});
+      if (replicas == lagging.end()) continue;
+      *replicas->second = moving.replicas;
+      for (const int32_t broker : moving.removingReplicas) std::erase(*replicas->second, broker);
+    }
+  }
+}
+
+std::optional<TopicLayout> findLayout(Client& client, const std::string& topic, bool countsReplicas) {
   const std::vector<std::string> names = {topic};
-  auto found = client.metadata(&names).topics;
+  wire::MetadataResponse metadata = client.metadata(&names);
+  if (countsReplicas) dropLeavingReplicas(client, metadata);
+  const auto& found = metadata.topics;
   if (found.empty() || found[0].errorCode == Error::unknownTopicOrPartition) return std::nullopt;
   refusePartitionAsTopic(client, topic, found[0].errorCode);
   if (!isRetriable(found[0].errorCode)) failOnError("topic " + quoteShort(topic), found[0].errorCode);

@@ -18,7 +18,12 @@ struct TopicLayout {
   size_t batchBytesMax() const;  // max.message.bytes, or Kafka's default if it is not known
 };
 
-std::optional<TopicLayout> findLayout(Client& client, const std::string& topic);  // nullopt: no such topic
+// Metadata lists the old and the new replicas of a partition that moves. This leaves those that it will have. It
+// changes nothing if the user may not list the moves, or the cluster does not tell them soon.
+void dropLeavingReplicas(Client& client, wire::MetadataResponse& metadata);
+
+// Nullopt: no such topic. Without `countsReplicas`, which can take two more requests, a move adds to `replicas`.
+std::optional<TopicLayout> findLayout(Client& client, const std::string& topic, bool countsReplicas = false);
 // Survives the death of a broker: a topic that a request with a lost response has created counts as created.
 wire::CreateTopicsResponse createTopics(Client& client, wire::CreateTopicsRequest request);
 // False: it exists already.

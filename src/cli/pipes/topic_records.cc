@@ -54,7 +54,7 @@ Spans spansWanted(Client& client, const Arguments& arguments) {
 }
 
 TopicLayout layoutOf(Client& client, const std::string& topic) {
-  auto layout = findLayout(client, topic);
+  auto layout = findLayout(client, topic, /*countsReplicas=*/true);
   if (!layout) failUnknownTopic(client, topic);
   failOnError(fmt::format("the settings of topic '{}'", topic), layout->settingsError);
   if (layout->settings.empty()) fail(exitFailed, "topic '{}': {} did not return its settings", topic, client.where());
