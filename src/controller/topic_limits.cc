@@ -174,9 +174,13 @@ std::vector<AppliedRule> rulesOfTopic(const metadata::Image* image, std::string_
 }
 
 // Kafka Streams chooses the retention of these topics, and loses state with a shorter one. The topics of a foreign-key
-// join are in upper case unless the application names it.
-bool isOfStreams(std::string_view topic) {
-  return topic.ends_with("-repartition") || topic.ends_with("-changelog") ||
+// join are in upper case unless the application names it. Ordinary topics are called changelog too. Those of Streams
+// compact, except for joins of two streams, and all have their own timestamp type.
+bool isOfStreams(const TopicShape& shape, const config::TopicSettings& settings) {
+  const std::string_view topic = shape.name;
+  if (topic.ends_with("-changelog"))
+    return settings.cleanup.compacts || shape.configs.contains("message.timestamp.type");
+  return topic.ends_with("-repartition") ||
          ((topic.contains("-subscription-") || topic.contains("-SUBSCRIPTION-")) && topic.ends_with("-topic"));
 }
 
@@ -201,7 +205,7 @@ std::optional<LimitedValue> valueUnder(const LimitRule& rule, const TopicShape& 
   if (rule.row == nullptr) return LimitedValue{rule.key == kLimitPartitions ? topic.partitions : topic.replicas};
   const config::TopicSettings settings = config::resolveTopic(defaults, topic.configs);
   if (isRetentionKey(rule.key)) {
-    if (isOfStreams(topic.name) || (settings.cleanup.compacts && !settings.cleanup.deletes)) return std::nullopt;
+    if (isOfStreams(topic, settings) || (settings.cleanup.compacts && !settings.cleanup.deletes)) return std::nullopt;
     return LimitedValue{retentionUnder(rule.key, settings)};
   }
   if (rule.key == "min.insync.replicas" && settings.minInSyncReplicas == 0)
