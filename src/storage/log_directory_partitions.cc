@@ -161,9 +161,12 @@ Co<void> LogDirectory::State::settle(TopicPartition name, RemovalOf removalOf) {
   if (!knows(name) || !open.try_emplace(name).second) co_return;
   KJ_DEFER(release(name));
   const std::string directory = directoryName(name);
-  const std::optional<TopicId> owner = co_await topicOf(directory);
+  std::optional<TopicId> owner = co_await topicOf(directory);
   const std::optional<TopicId> listed =
       catalog.listed().contains(name) ? std::optional(catalog.listed().at(name)) : std::nullopt;
+  // As when a log is opened, the list stands in for a damaged partition.metadata.
+  if (listed && owner != listed && shard.files().exists(path(directory)) && !co_await isForeign(name, *listed))
+    owner = listed;
   Removal how = owner ? removalOf({*owner, name.partition}, owner == listed) : Removal::unproven;
   // A clean stop lists every log. A directory that was put here by hand is not mq's to delete.
   const bool isPutHere =

@@ -189,6 +189,31 @@ TEST_CASE("LogDirectory: directories that nobody knows go to quarantine, one tha
        }));
 }
 
+TEST_CASE("LogDirectory: a reassigned replica with a damaged partition.metadata is deleted, unless it is another's") {
+  TestDirectory temp;
+  live(temp / "data", End::close, keep([](Life& life) -> Co<void> {
+         for (const char* topic : {"header", "id", "replaced"}) co_await appendTo(life, topic);
+       }));
+  const auto damage = [&](const std::string& topic, size_t position) {
+    const std::string path = temp / fmt::format("data/{}-0/partition.metadata", topic);
+    std::string text = read(path);
+    text[position] = text[position] == 'A' ? 'B' : 'A';
+    write(path, text);
+  };
+  damage("header", 6);
+  damage("id", 25);
+  write(temp / "data/replaced-0/partition.metadata",
+        "version: 0\ntopic_id: " + Uuid::fromHalves(~0ull / 3, 77).toString());
+  live(temp / "data", End::close, keep([](Life& life) -> Co<void> {
+         co_await life.directory.settleUnknown(
+             [](const TopicIdPartition&, bool isListed) { return isListed ? Removal::reassigned : Removal::unproven; });
+       }));
+  for (const std::string name : {"header-0", "id-0", "replaced-0"}) {
+    CHECK_FALSE(std::filesystem::exists(temp / ("data/" + name)));
+    CHECK(std::filesystem::exists(temp / ("data/quarantine/" + name)) == (name == "replaced-0"));
+  }
+}
+
 TEST_CASE("LogDirectory: a deletion that a stop cut short ends at the next start, whatever it had come to") {
   TestDirectory temp;
   live(temp / "data", End::kill, keep([](Life& life) -> Co<void> {
