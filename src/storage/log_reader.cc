@@ -312,7 +312,8 @@ void LogReader::verify() {
       }
       case LogFileKind::snapshot: {
         if (file.size == 0) break;  // a full disk leaves such files, and no start uses them
-        if (file.base > end)
+        // A new replica of an idle tiered partition has a snapshot and epochs, but no segment that tells its end.
+        if (!logs.empty() && file.base > end)
           problem(file, 0, fmt::format("the snapshot is at offset {}, past the log's end {}", file.base, end));
         ProducerState state = readSnapshot(file);
         for (const auto& [id, producer] : state.producers()) {
@@ -325,7 +326,7 @@ void LogReader::verify() {
       }
       case LogFileKind::leaderEpochs: {
         LeaderEpochs epochs = readLeaderEpochs(file);
-        if (!epochs.entries().empty() && epochs.entries().back().start > end) {
+        if (!logs.empty() && !epochs.entries().empty() && epochs.entries().back().start > end) {
           problem(file, 0,
                   fmt::format("epoch {} starts at {}, past the log's end {}", epochs.entries().back().epoch,
                               epochs.entries().back().start, end));

@@ -379,6 +379,13 @@ TEST_CASE("verifying names what is wrong in a damaged directory, and where") {
     CHECK(problems[0].what == "offsets 110 to 219 are missing before it");
     CHECK(problems[1].what == "an index without its log");
   }
+  SUBCASE("without a segment, as in a new replica of an idle tiered partition, nothing is past the end") {
+    for (const DirectoryEntry& entry : files->list(fixture / "u-0"))
+      if (entry.name.ends_with(".log") || entry.name.ends_with("index")) files->remove(fixture / ("u-0/" + entry.name));
+    REQUIRE(files->exists(fixture / "u-0/00000000000000000110.snapshot"));
+    files->replaceFile(fixture / "u-0/leader-epoch-checkpoint", "0\n1\n3 110\n");
+    CHECK(problemsOf().empty());
+  }
   SUBCASE("a torn tail") {
     files->open(log, OpenMode::readWrite)->truncate(15000);
     auto problems = problemsOf();
