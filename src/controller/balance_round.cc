@@ -19,6 +19,12 @@ constexpr int64_t kUnevenWeight = 4 * kReplicaWeight;
 std::string bytesText(int64_t bytes) { return humanBytes(static_cast<uint64_t>(std::max<int64_t>(bytes, 0))); }
 std::string durationText(Duration time) { return humanDuration(static_cast<uint64_t>(time / 1ms)); }
 
+// A disk refuses writes somewhat before its free space is 0, and is not measured at that moment.
+bool isFull(const Sizes& sizes, int32_t node) {
+  const auto broker = sizes.brokers.find(node);
+  return broker != sizes.brokers.end() && broker->second.freeBytes <= broker->second.logBytes / 20;
+}
+
 // The replicas that a broker receives at once. Each round plans all partitions, so with a fixed number the cost of a
 // repair would grow with their square.
 size_t incomingMax(const RoundInput& input) {
@@ -393,8 +399,14 @@ class RoundPlanner : ReplicaLayout {
     for (Partition* partition : largestOn(from)) {
       if (!isAbove(from, highMark())) break;
       if (!mayMove(*partition, MoveGoal::disk, from)) continue;
-      const auto choose = [&](const auto& accepts) { return relief(*partition, from, accepts); };
-      hasWay |= choose([&](int32_t to) { return mayReceive(*partition, MoveGoal::disk, to); }).has_value();
+      const auto possible = [&](int32_t to) { return mayReceive(*partition, MoveGoal::disk, to); };
+      // A replica that its full disk keeps out of the ISR protects against the loss of no rack.
+      const bool mayLoseRack = isFull(input_.sizes, from) && !hasBroker(stateOf(*partition).inSync, from) &&
+                               !relief(*partition, from, possible);
+      const auto choose = [&](const auto& accepts) {
+        return mayLoseRack ? best(*partition, partition->next, lowMark(), accepts) : relief(*partition, from, accepts);
+      };
+      hasWay |= choose(possible).has_value();
       if (const std::optional<int32_t> to = freeTarget(*partition, MoveGoal::disk, choose))
         begin(*partition, MoveGoal::disk, {from, *to});
     }
@@ -583,12 +595,8 @@ bool allows(config::BalanceMode mode, MoveGoal goal) {
   return mode >= (goal == MoveGoal::repair ? config::BalanceMode::repair : config::BalanceMode::on);
 }
 
-// A disk refuses writes somewhat before its free space is 0, and is not measured at that moment.
 bool mayRefuseWrites(const RoundInput::Partition& partition, const Sizes& sizes) {
-  const auto hasRoom = [&](int32_t node) {
-    const auto broker = sizes.brokers.find(node);
-    return broker != sizes.brokers.end() && broker->second.freeBytes > broker->second.logBytes / 20;
-  };
+  const auto hasRoom = [&](int32_t node) { return sizes.brokers.contains(node) && !isFull(sizes, node); };
   return !hasRoom(partition.leader) ||
          static_cast<size_t>(std::ranges::count_if(partition.inSync, hasRoom)) < partition.minInSync;
 }

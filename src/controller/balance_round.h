@@ -1,8 +1,8 @@
 // One round of the balancer: which replicas the controller moves by itself, and what the others wait for. Pure.
 //
 // A move replaces one replica. The goals, the most urgent first:
-//   repair  the replicas of brokers and disks that are overdue; only this goal may lose a rack
-//   disk    the largest replicas leave brokers above the high mark
+//   repair  the replicas of brokers and disks that are overdue; it may lose a rack
+//   disk    the largest replicas leave brokers above the high mark; one that is out of sync may lose its rack
 //   racks   replicas move into racks that their partitions lack
 //   spread  replicas move from heavy brokers to light ones
 //

@@ -33,6 +33,7 @@ FAULTS = {
     "unit: unknown growth counts as none": (ROUND, "return !stateOf(partition).growth || !bearsGrowth", "return !bearsGrowth"),
     "unit: a repair ignores growth": (ROUND, "anyLasts ? lasts(node)", "anyLasts ? suits(node)"),
     "unit: refusing writes counts as rest": (GROWTH, "beforePause_ = perDay_;", "perDay_ = 0;"),
+    "unit: a replica in sync loses its rack": (ROUND, "from) && !hasBroker(stateOf(*partition).inSync, from)", "from)"),
     "unit: no pace": (ROUND, "return input_.isPreview || traffic", "return !input_.isPreview || traffic"),
 }
 

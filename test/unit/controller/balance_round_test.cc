@@ -419,6 +419,25 @@ TEST_CASE("balance round: a target must bear a day of its own growth and of all 
   CHECK(cluster.plan().changes.size() == 3);
 }
 
+TEST_CASE("balance round: a full broker gives up its rack only for a replica that is out of sync") {
+  BalancedCluster cluster;
+  for (int32_t id = 1; id <= 5; ++id) cluster.addBroker(id, 100 * kGB, std::to_string(id % 3));
+  cluster.add("sole", {3}, 99 * kGB);
+  RoundInput::Partition& partition = cluster.add("t", {1, 2, 3}, kGB);
+  CHECK(cluster.plan().changes.empty());
+  partition.inSync = {1, 2};
+  CHECK(cluster.plan().changes.at(0).replicas == Replicas{1, 2, 4});
+  SUBCASE("its disk has room to catch up") {
+    cluster.capacities[3] = 110 * kGB;
+    CHECK(cluster.plan().changes.empty());
+  }
+  SUBCASE("its rack has another broker") {
+    cluster.addBroker(6, 100 * kGB, "0");
+    cluster.add("other", {6}, 50 * kGB);
+    CHECK(cluster.plan().changes.at(0).replicas == Replicas{1, 2, 6});
+  }
+}
+
 TEST_CASE("balance round: a partition of unknown growth stays, and the status says why") {
   BalancedCluster cluster = fourBrokers();
   for (int count = 0; count < 10; ++count) cluster.add("t", {1, 2}, 9 * kGB).growth = std::nullopt;
