@@ -572,14 +572,26 @@ Result<void> checkConfigs(const config::BrokerConfig& broker, const ConfigResour
   }
 }
 
-// Returns the settings to store. A setting whose default is not allowed stays if a replacement omits it, or if a new
-// topic would get the same value. Any other removal of it is refused.
+// Whether the change of a topic setting may delete records. A negative retention is endless, or stands for another.
+bool mayDeleteMore(const std::string& key, std::string_view was, std::string_view is) {
+  if (config::find(config::topicTable(), key)->deletes == config::Deletes::nothing) return false;
+  int64_t before = -1, after = 0;
+  std::from_chars(was.data(), was.data() + was.size(), before);
+  std::from_chars(is.data(), is.data() + is.size(), after);
+  return static_cast<uint64_t>(after) < static_cast<uint64_t>(before);
+}
+
+// Returns the settings to store. A setting whose default is not allowed stays if a replacement omits it. Its removal
+// stores the bound that a new topic would get, unless that may delete records. Tools remove all that they do not know.
 Result<config::Overrides> withinLimits(TopicLimits& limits, bool isReplacement, const TopicShape& before,
                                        config::Overrides next) {
   TopicShape anew{before.name, before.partitions, before.replicas, next};
   limits.storeBounds(anew);
-  for (const auto& [key, value] : limits.storedBounds(before))
-    if (isReplacement || anew.configs[key] == value) next.try_emplace(key, value);
+  for (const auto& [key, value] : limits.storedBounds(before)) {
+    const auto bound = anew.configs.find(key);
+    if (!isReplacement && bound == anew.configs.end()) continue;
+    next.try_emplace(key, isReplacement || mayDeleteMore(key, value, bound->second) ? value : bound->second);
+  }
   if (auto ok = limits.check(&before, {before.name, before.partitions, before.replicas, next}); !ok)
     return ok.failure();
   return next;

@@ -184,10 +184,12 @@ TEST_CASE("limits: an omitted value gets the nearest bound, which then stands fo
   CHECK(cluster.alter("shop.orders", {{"retention.bytes", std::nullopt}}) == "ok");
   CHECK(cluster.replace("shop.orders", {}) == "ok");
   CHECK(cluster.shown("shop.orders") == "6x3 retention.bytes=53687091200");
-  // No other value is replaced by a bound, which could delete records.
-  REQUIRE(cluster.alter("shop.old", {{"retention.bytes", "99999999999"}}) == "ok");
-  CHECK(cluster.alter("shop.old", {{"retention.bytes", std::nullopt}}) ==
-        allows("retention.bytes=..50GiB, not -1, which is the default"));
+  // A removal follows a limit that was raised, but deletes no records if it was lowered.
+  for (const char* range : {"..200G", "..10G"}) {
+    REQUIRE(cluster.limit("shop.", {{"retention.bytes", range}}) == "ok");
+    CHECK(cluster.alter("shop.orders", {{"retention.bytes", std::nullopt}}) == "ok");
+    CHECK(cluster.shown("shop.orders") == "6x3 retention.bytes=214748364800");
+  }
 
   REQUIRE(cluster.limit("b", {{"partitions", "4.."},
                               {"replicas", "..2"},
