@@ -194,8 +194,9 @@ std::optional<std::string> configPath(const Arguments& arguments) {
 
 void nameControllerSettings(const config::BrokerConfig& config, std::vector<std::string>& notices) {
   if (config.settings().roles.controller) return;
-  for (const char* name : {"auto.leader.rebalance.enable", "leader.imbalance.check.interval.seconds",
-                           "leader.hot.bytes.per.second", "max.partitions", "broker.session.timeout.ms"})
+  for (const char* name :
+       {"auto.leader.rebalance.enable", "leader.imbalance.check.interval.seconds", "leader.hot.bytes.per.second",
+        "max.partitions", "broker.session.timeout.ms", "balance.mode", "balance.repair.after.ms"})
     if (config.isSet(name))
       notices.push_back(fmt::format("{} takes effect only on controllers; make sure that they have it", name));
   for (const char* name : {"num.partitions", "default.replication.factor"})

@@ -572,6 +572,19 @@ Result<void> checkConfigs(const config::BrokerConfig& broker, const ConfigResour
   }
 }
 
+// Only the active controller reads these, so a value for one broker would be shown and ignored. One that an earlier
+// release has stored may stay, or be removed.
+Result<void> checkControllerSettings(const ConfigResource& resource, const config::Overrides& present,
+                                     const config::Overrides& next) {
+  if (resource.type != ResourceType::broker || resource.name.empty()) return {};
+  for (const char* name : {"balance.mode", "balance.repair.after.ms"})
+    if (next.contains(name) && (!present.contains(name) || present.at(name) != next.at(name)))
+      return failure(Error::invalidConfig,
+                     "{} cannot be set for one broker, because only the controller reads it. Set it for all brokers.",
+                     name);
+  return {};
+}
+
 // Whether the change of a topic setting may delete records. A negative retention is endless, or stands for another.
 bool mayDeleteMore(const std::string& key, std::string_view was, std::string_view is) {
   if (config::find(config::topicTable(), key)->deletes == config::Deletes::nothing) return false;
@@ -639,6 +652,7 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
       return next;
     };
     auto store = [&](const config::Overrides& next) -> Result<void> {
+      if (auto ok = checkControllerSettings(resource, present, next); !ok) return ok;
       std::vector<Record> item;
       if (resource.type == ResourceType::topic) {
         if (auto ok = checkCompacted(resource.name, next); !ok) return ok;

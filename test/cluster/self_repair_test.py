@@ -78,6 +78,15 @@ def test_one_setting_stops_the_moves_and_the_status_becomes_a_preview():
         assert "balance.mode is repair" in cluster.mq("cluster", "finalize", "cluster.version=6").stderr
 
 
+def test_a_mode_for_one_broker_is_refused_and_one_in_its_file_gets_a_notice():
+    with Quorum(1, *QUICK, brokers=1) as cluster:
+        own = cluster.add(3, "--set=balance.mode=off")
+        assert "balance.mode takes effect only on controllers" in own.log_path.read_text()
+        for setting in ("balance.mode=off", "balance.repair.after.ms=1h"):
+            assert "Set it for all brokers" in cluster.mq("config", "set", "--broker", "2", setting, check=False).stderr
+        cluster.mq("config", "unset", "--broker", "2", "balance.mode")
+
+
 def test_an_operator_can_cancel_a_move_and_a_topic_can_opt_out():
     with Quorum(1, *QUICK, "--set=balance.mode=repair", brokers=4) as cluster:
         place(cluster.any(), "fixed", [2, 3, 4], balance_mode="off")
