@@ -144,7 +144,7 @@ class Aiokafka(Actor):
         try:
             return await call
         except aiokafka.errors.KafkaError as error:
-            self.is_cut |= isinstance(error, aiokafka.errors.UnknownProducerId)
+            self.is_cut |= isinstance(error.__cause__ or error, aiokafka.errors.UnknownProducerId)
             if not error.retriable and not self.is_cut:
                 raise
             self.say("error", repr(error))
