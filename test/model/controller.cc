@@ -20,6 +20,8 @@ struct NumberedImage {
 };
 std::deque<NumberedImage> numberedImages;
 
+std::deque<Hiding> numberedHidings(1);
+
 size_t digest = 0;
 
 void addToDigest(Bytes bytes) { digest = std::hash<std::string>()(fmt::format("{} {}", digest, asText(bytes))); }
@@ -135,6 +137,10 @@ class Planning {
       case uncleanElection: return elect(request.kind == uncleanElection);
       case drain: drainOnce(node); break;
       case reassignment: return reassign(request.set);
+      case hide: return proposeHidden(request);
+      case restoreHidden:
+        return commit(planner().restoreRecords(now(), {id().topic, {{0, Offset(request.number)}}})).has_value();
+      case eraseHidden: return commit(planner().eraseRecords(now(), {id().topic})).has_value();
     }
     return true;
   }
@@ -186,6 +192,18 @@ class Planning {
     for (const NodeId node : request.set.nodes())
       proposal.isr.push_back({node, epochOf(node) - request.restarted.has(node.value())});
     return commitForPartition(planner().alterPartitions(now(), {leader, epochOf(leader), {proposal}}));
+  }
+
+  bool proposeHidden(const Request& request) {
+    controller::AlterHiddenRequest::Partition proposal{.id = id(),
+                                                       .leaderEpoch = partition().leaderEpoch,
+                                                       .partitionEpoch = partition().partitionEpoch - request.flag,
+                                                       .epochEnd = Offset(request.trim.epochEnd),
+                                                       .from = Offset(request.trim.from),
+                                                       .to = Offset(request.number)};
+    for (const Trim::Epoch each : request.trim.epochs)
+      if (each.epoch != 0) proposal.epochs.push_back({LeaderEpoch(each.epoch), Offset(each.to)});
+    return commitForPartition(planner().alterHidden(now(), {.broker = NodeId(request.node), .partitions = {proposal}}));
   }
 
   bool withdraw(NodeId node, const controller::WithdrawReplicasRequest::Partition& replica) {
@@ -247,11 +265,30 @@ class Planning {
     return {};
   }
 
+  uint16_t numberOfHiding() const {
+    static std::map<std::string, uint16_t> numbers{{"", 0}};
+    Hiding hiding{.record = image_->hidden(id()), .cuts = partition().cutHidden};
+    std::string key;
+    for (const auto& [from, records] : hiding.cuts)
+      key += fmt::format("cut {} {} {} ", from, records.epoch, records.to);
+    if (const metadata::HiddenRef& record = hiding.record) {
+      hiding.isOfThisEpoch = record->epoch == partition().leaderEpoch;
+      key += fmt::format("{} {} {}", record->start, record->removeBelow, hiding.isOfThisEpoch);
+      for (const metadata::HidingStep& step : record->steps) key += fmt::format(" step {}", step.from);
+      for (const auto& [epoch, to] : record->epochs) key += fmt::format(" epoch {} {}", epoch, to);
+    }
+    MQ_CHECK(numberedHidings.size() <= UINT16_MAX);
+    const auto [found, isNew] = numbers.try_emplace(key, numberedHidings.size());
+    if (isNew) numberedHidings.push_back(std::move(hiding));
+    return found->second;
+  }
+
   Metadata metadata() const {
     const metadata::Partition& p = partition();
     const auto rules = controller::Elections(*image_, planner().effective(*image_).settings())
                            .rulesOf(*image_->topic("t"), p.replicationFactor());
-    Metadata shown{.leader = p.leader == kNoNode ? kNobody : static_cast<Node>(p.leader.value()),
+    Metadata shown{.hiding = numberOfHiding(),
+                   .leader = p.leader == kNoNode ? kNobody : static_cast<Node>(p.leader.value()),
                    .replicas = Set::of(p.replicas),
                    .isr = Set::of(p.isr),
                    .eligible = Set::of(p.eligibleLeaders),
@@ -286,6 +323,8 @@ uint32_t firstImage() {
 }
 
 const Metadata& metadataOf(uint32_t image) { return numberedImages[image].metadata; }
+
+const Hiding& hidingOf(uint16_t number) { return numberedHidings[number]; }
 
 size_t digestOfDecisions() { return digest; }
 

@@ -2,12 +2,22 @@
 #pragma once
 #include <array>
 
+#include "metadata/hidden.h"
 #include "set.h"
 
 namespace mq::model {
 
+// What an image says of the partition's hidden records. The epochs of records are those of the model, because the
+// Planner only tests them for equality.
+struct Hiding {
+  metadata::HiddenRef record;
+  std::vector<metadata::CutHidden> cuts;
+  bool isOfThisEpoch = false;  // in place of `record->epoch`
+};
+
 // What an image says of the partition and its brokers.
 struct Metadata {
+  uint16_t hiding = 0;  // for hidingOf(); 0: nothing is hidden
   Node leader = kNobody;
   Set replicas, isr, eligible, unverified, diverged, away;
   Set alive;        // the brokers that may be in an ISR
@@ -27,6 +37,17 @@ struct Report {
   uint8_t lastEpoch = 0, lastEpochStart = 0, start = 0, highWatermark = 0, end = 0;
 };
 
+// Parts of AlterHiddenRequest::Partition.
+struct Trim {
+  struct Epoch {
+    uint8_t to : 2 = 0;
+    uint8_t epoch : 6 = 0;  // 0: unused
+  };
+  uint8_t from : 4 = 0;
+  uint8_t epochEnd : 4 = 0;
+  std::array<Epoch, 3> epochs = {};
+};
+
 struct Request {
   enum class Kind : uint8_t {
     registration,  // number: the directory; flag: the replica is away
@@ -44,7 +65,10 @@ struct Request {
     preferredElection = 13,  // the digests include these numbers
     uncleanElection,
     drain,
-    reassignment,  // an empty set cancels
+    reassignment,   // an empty set cancels
+    hide,           // number: the new visible start; flag: it has an old partition epoch
+    restoreHidden,  // number: the new visible start
+    eraseHidden,
   };
   Kind kind;
   Node node = 0;
@@ -54,7 +78,7 @@ struct Request {
   bool flag = false;
   LastStop lastStop = LastStop::crashed;
   Set prepared = {};  // the successors to which the leader may hand over
-  std::array<uint8_t, 4> padding = {};
+  Trim trim = {};
 };
 
 struct Controller {
@@ -71,6 +95,7 @@ struct Decision {
 
 uint32_t firstImage();
 const Metadata& metadataOf(uint32_t image);
+const Hiding& hidingOf(uint16_t number);
 const Decision& decide(const Controller& controller, const Request& request);
 // A hash of every request so far, and of the records that the Planner has written for it.
 size_t digestOfDecisions();

@@ -32,6 +32,7 @@ struct Log {
     for (int offset = std::max(from, start); offset < end; ++offset) names.put(records[offset].name);
     return names;
   }
+  Set namesBelow(uint8_t to) const { return namesFrom(0) - namesFrom(to); }
 
   struct EpochEnd {
     uint8_t epoch = 0, end = 0;

@@ -9,7 +9,7 @@ endif
 verifier = custom_target(input: 'search.pml', output: 'pan.c', depend_files: 'search.h',
   command: ['env', '-C', '@OUTDIR@', spin, '-o2', '-a', meson.current_source_dir() / 'search.pml'])
 mq_model = executable('mq_model', verifier,
-  custom_target(kwargs: joined, input: files('controller.cc', 'promises.cc', 'replicas.cc', 'search.cc', 'steps.cc')),
+  custom_target(kwargs: joined, input: files('controller.cc', 'hidden.cc', 'promises.cc', 'replicas.cc', 'search.cc', 'steps.cc')),
   # Breadth first finds a shortest counterexample. HC4 stores a hash of each state, and MEMLIM is in MiB.
   c_args: ['-w', '-DBFS', '-DSAFETY', '-DNOFAIR', '-DNOREDUCE', '-DHC4', '-DMEMLIM=6144'],
   dependencies: [replica_dep, controller_dep])

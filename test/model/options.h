@@ -57,7 +57,7 @@ class Options {
   bool isUncleanEnabled = has("unclean_enabled");
   bool backsUpCold = has("cold");
 
-  bool deletionsLast = has("strict_trim");
+  bool deletionsLast = has("strict_remove");
   bool anyHolderCounts = has("any_holder");
   bool ignoresConsumers = has("only_acked");
 
@@ -69,6 +69,8 @@ class Options {
   bool divergedDiscard = has("plant_diverged_discard");
   bool proposalsAreStale = has("plant_stale_proposals");
   bool stopsUnchecked = has("plant_unchecked_stop");
+  bool trimsAwaitNoEcho = has("plant_no_echo");
+  bool hidesByOffset = has("plant_hides_by_offset");
 };
 
 inline Options options("");

@@ -1,5 +1,6 @@
 #include "promises.h"
 
+#include "hidden.h"
 #include "replicas.h"
 
 namespace mq::model {
@@ -77,8 +78,24 @@ Set namesOnDisks(const State& state) {
 
 bool hasDiscardedLastCopy(const State& before, const State& state) {
   const bool isFault = state.left.losses != before.left.losses || state.spare != before.spare;
-  const Set gone = namesOnDisks(before) - namesOnDisks(state) - state.clients.deletedNames;
+  const Set gone = namesOnDisks(before) - namesOnDisks(state) - state.clients.deletedNames - state.clients.trimmedNames;
   return !isFault && !(gone & state.clients.promisedNames).isEmpty();
+}
+
+bool showsHiddenRecord(const State& state, Set serving) {
+  const auto shows = [&](Node node) {
+    const Log& log = state.disks[node].log;
+    const Set visible = log.namesBelow(log.highWatermark) & log.namesFrom(visibleStart(state, node));
+    return !(visible & state.clients.hiddenNames).isEmpty();
+  };
+  return !state.clients.hiddenNames.isEmpty() && !(serving & state.metadata().isr).where(shows).isEmpty();
+}
+
+bool hidesOtherRecord(const State& state) {
+  const Node leader = state.metadata().leader;
+  if (state.metadata().hiding == 0 || !state.leads(leader) || !state.isInformed(leader)) return false;
+  const Set hidden = state.disks[leader].log.namesBelow(visibleStart(state, leader));
+  return !(hidden - state.clients.trimmedNames - state.clients.deletedNames).isEmpty();
 }
 
 }  // namespace
@@ -99,6 +116,8 @@ const char* brokenPromise(const State& before, State& state) {
   const Set serving = state.running.where([&](Node node) { return state.serves(node); });
   if (now.leader == kNobody && isLeaderPromised(state, serving) && hasHeardEverything(state)) return "leader";
   if (waitsForEver(state)) return "commits";
+  if (showsHiddenRecord(state, serving)) return "hidden";
+  if (hidesOtherRecord(state)) return "visible";
   if (state.losses.isAccepted) return hasDiscardedLastCopy(before, state) ? "set-aside" : nullptr;
 
   const Set complete = completeReplicas(state);

@@ -1,6 +1,7 @@
 #include "replicas.h"
 
 #include "base/check.h"
+#include "hidden.h"
 #include "memo.h"
 #include "replica/followers.h"
 
@@ -10,7 +11,7 @@ namespace {
 struct LeaderFacts {
   View view;
   Leadership leadership;
-  Set proposed;
+  Set proposed, echoes;
   uint8_t highWatermark, end;
 };
 
@@ -23,6 +24,7 @@ LeaderRules askFollowers(const LeaderFacts& facts) {
   for (const Node node : facts.view.replicas) {
     const Offset end(known.durable[node]);
     followers.placed({NodeId(node)}, end, {known.atLogStart.has(node) ? kLogStart : Offset(0), end}, Instant());
+    followers.setHiddenVersion(NodeId(node), facts.echoes.has(node));
     if (!known.connected.has(node)) followers.gone({NodeId(node)}, Instant());
   }
   const auto wanted =
@@ -32,6 +34,7 @@ LeaderRules askFollowers(const LeaderFacts& facts) {
   return {.mayCommit = followers.mayCommit(facts.view.minInSync),
           .hasEligibleToDrop = followers.hasEligibleToDrop(facts.view.minInSync),
           .areAllAtLogStart = followers.beginAt(kLogStart),
+          .haveAllEchoed = followers.beginAt(Offset(0), 1),
           .durableEnd = static_cast<int>(followers.durableEnd(Offset(facts.end)).value()),
           .wantedIsr = Set::of(wanted)};
 }
@@ -45,11 +48,12 @@ bool keepsRecords(const State& state, Node node, uint8_t from, uint8_t leaderSta
   const Log& log = state.disks[node].log;
   const bool isDiverged = state.brokers[node].view.diverged.has(node);
   from = isDiverged && from <= leaderStart ? log.start : std::max({from, leaderStart, log.start});
+  from = std::max(from, deletedEnd(state, node));
   return from < (isDiverged ? log.end : log.highWatermark);
 }
 
 void restartLog(State& state, Node node, uint8_t start, uint8_t leaderStart) {
-  if (keepsRecords(state, node, start, leaderStart)) setAside(state, node, 0);
+  if (keepsRecords(state, node, start, leaderStart)) setAside(state, node, deletedEnd(state, node));
   state.disks[node].log = Log::emptyAt(start);
 }
 
@@ -59,7 +63,10 @@ void truncateLog(State& state, Node node, Log::EpochEnd diverging, uint8_t leade
   const uint8_t end = own.epoch == 0 ? diverging.end : std::min(diverging.end, own.end);
   if (end < log.start) return restartLog(state, node, std::max(end, leaderStart), leaderStart);
   MQ_CHECK(end < log.end || log.isEmpty());  // or the follower would ask for ever
-  if (keepsRecords(state, node, end, leaderStart)) setAside(state, node, end);
+  if (keepsRecords(state, node, end, leaderStart)) {
+    if (end < deletedEnd(state, node)) return restartLog(state, node, leaderStart, leaderStart);
+    setAside(state, node, end);
+  }
   log.truncateTo(std::min(end, log.end));
 }
 
@@ -75,7 +82,9 @@ void beginLeaderEpoch(State& state) {
     return state.disks[node].log.lastEpoch() == state.leaderEpoch ||
            (state.delayed.has(node) && state.brokers[node].view.epoch == state.leaderEpoch);
   });
-  if (!traces.isEmpty() || state.spareDisk.log.lastEpoch() == state.leaderEpoch) ++state.leaderEpoch;
+  if (!traces.isEmpty() || state.spareDisk.log.lastEpoch() == state.leaderEpoch ||
+      state.hidingEpoch == state.leaderEpoch)
+    ++state.leaderEpoch;
   for (const Node node : options.brokers - state.delayed) state.brokers[node].view.epoch = 0;
   state.controller.reports = {};
 }
@@ -85,8 +94,8 @@ void beginLeaderEpoch(State& state) {
 LeaderRules rulesOfLeader(const State& state, Node leader) {
   const Broker& broker = state.brokers[leader];
   const Log& log = state.disks[leader].log;
-  return memoized<askFollowers>(
-      LeaderFacts{broker.view, broker.leadership, broker.proposal.isr, log.highWatermark, log.end});
+  return memoized<askFollowers>(LeaderFacts{broker.view, broker.leadership, broker.proposal.isr, broker.waits.echoes,
+                                            log.highWatermark, log.end});
 }
 
 void applyMetadata(State& state, Node node) {
@@ -96,7 +105,12 @@ void applyMetadata(State& state, Node node) {
   if (std::exchange(broker.lacksPartitionEpoch, false)) broker.proposal = {};
   if (!state.running.has(node)) return;
   const bool leads = now.leader == node;
-  if (broker.view.epoch != state.leaderEpoch) broker.leadership = {leads ? state.disks[node].log.end : uint8_t{0}};
+  const uint8_t hiddenBefore = committedEnd(state, node);
+  if (broker.view.epoch != state.leaderEpoch) {
+    broker.leadership = {leads ? state.disks[node].log.end : uint8_t{0}};
+    broker.waits.echoes = {};
+    broker.leadersHiddenEnd = 0;
+  }
   if (!leads) broker.waits = {};
   broker.leadership.connected = broker.leadership.connected - restarted;
   broker.leadership.atLogStart = broker.leadership.atLogStart & (broker.leadership.connected | now.isr);
@@ -108,7 +122,10 @@ void applyMetadata(State& state, Node node) {
                  .diverged = options.divergedDiscard ? Set() : now.diverged,
                  .alive = leads ? now.alive : Set(),
                  .minInSync = leads ? now.minInSync : uint8_t{0},
-                 .isSynced = now.isSynced};
+                 .isSynced = now.isSynced,
+                 .hidingEpoch = state.hidingEpoch,
+                 .hiding = now.hiding};
+  if (committedEnd(state, node) != hiddenBefore) broker.waits.echoes = {};
   if (now.replicas.has(node)) return;
   if (broker.view.diverged.has(node)) setAside(state, node, 0);
   state.disks[node].log = {};
@@ -125,6 +142,11 @@ void acknowledge(State& state, Node leader) {
   }
   if (rules.mayCommit && rules.areAllAtLogStart)
     state.clients.logStart = std::max(state.clients.logStart, std::exchange(broker.waits.deletion, 0));
+  if (broker.waits.trim > 0 && visibleStart(state, leader) >= broker.waits.trim && rules.mayCommit &&
+      (rules.haveAllEchoed || options.trimsAwaitNoEcho)) {
+    state.clients.hiddenNames = state.clients.hiddenNames | log.namesBelow(std::exchange(broker.waits.trim, 0));
+    broker.waits.echoes = {};
+  }
   int leaderOnlyEnd = options.acksOne && !broker.isStopping ? log.end : 0;
   for (const Node node : broker.waits.successors)
     leaderOnlyEnd = std::min<int>(leaderOnlyEnd, broker.leadership.durable[node]);
@@ -164,6 +186,8 @@ void fetch(State& state, Node follower) {
   leader.leadership.durable[follower] = static_cast<int8_t>(log.end);
   leader.leadership.connected.put(follower);
   leader.leadership.atLogStart.put(follower, log.start >= source.start);
+  state.brokers[follower].leadersHiddenEnd = committedEnd(state, view.leader);
+  if (leader.waits.trim > 0) leader.waits.echoes.put(follower);
   if (log.end < source.end) log.append(source.records[log.end]);
   log.highWatermark = std::max(log.highWatermark, std::min(source.highWatermark, log.end));
   if (const uint8_t start = std::min(source.start, log.highWatermark); start > log.start) log.deleteTo(start);
@@ -201,6 +225,8 @@ const Decision& send(State& state, Request request) {
   const Decision& decision = decide(state.controller, request);
   state.controller.image = decision.image;
   if (decision.hasNewLeaderEpoch) beginLeaderEpoch(state);
+  const Hiding& hiding = hidingOf(state.metadata().hiding);
+  if (!hiding.record || hiding.isOfThisEpoch) state.hidingEpoch = hiding.record ? state.leaderEpoch : 0;
   for (const Node node : options.brokers) state.brokers[node].lacksPartitionEpoch |= decision.hasNewPartitionEpoch;
   return decision;
 }

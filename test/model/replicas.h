@@ -6,7 +6,7 @@ namespace mq::model {
 
 // What mq's own Followers makes of a leader's state.
 struct LeaderRules {
-  bool mayCommit = false, hasEligibleToDrop = false, areAllAtLogStart = false;
+  bool mayCommit = false, hasEligibleToDrop = false, areAllAtLogStart = false, haveAllEchoed = false;
   int durableEnd = 0;
   Set wantedIsr;
 };

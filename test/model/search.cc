@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "base/check.h"
+#include "hidden.h"
 #include "promises.h"
 #include "steps.h"
 
@@ -16,13 +17,14 @@ static_assert(sizeof(State) <= MODEL_STATE_WORDS * sizeof(int) && std::has_uniqu
 std::vector<Step> allowedSteps;
 bool printsSteps = false;
 
-std::string textOf(const Log& log) {
+std::string textOf(const Log& log, int visible) {
   std::string text;
   for (int offset = 0; offset <= log.end; ++offset) {
     if (offset == log.highWatermark) text += '|';
     if (offset == log.end) break;
     const Record record = log.records[offset];
-    text += offset < log.start ? "_" : fmt::format("{}{}", static_cast<char>('a' + record.name), int{record.epoch});
+    const char first = offset < visible ? 'A' : 'a';
+    text += offset < log.start ? "_" : fmt::format("{}{}", static_cast<char>(first + record.name), int{record.epoch});
   }
   return text;
 }
@@ -32,7 +34,7 @@ void printStep(const std::string& step, const State& state) {
   fmt::print("> {:52}{:7}", step, now.leader == kNobody ? "-" : fmt::to_string(now.leader));
   for (const Set set : {now.isr, now.eligible, now.unverified, now.diverged})
     fmt::print("{:6}", set.isEmpty() ? "-" : fmt::to_string(fmt::join(set.nodes(), "")));
-  for (const Node node : options.brokers) fmt::print("{:9}", textOf(state.disks[node].log));
+  for (const Node node : options.brokers) fmt::print("{:9}", textOf(state.disks[node].log, visibleStart(state, node)));
   fmt::print("\n");
 }
 

@@ -1,7 +1,7 @@
 // What the verifier that Spin generates from search.pml calls. Both are C, so a state is a row of numbers here.
 #pragma once
 
-#define MODEL_STATE_WORDS 60
+#define MODEL_STATE_WORDS 62
 #define MODEL_STEPS_MAX 128
 
 #ifdef __cplusplus

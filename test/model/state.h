@@ -24,6 +24,8 @@ struct View {
   Set replicas, isr, eligible, diverged, alive;
   uint8_t minInSync = 0;
   bool isSynced = false;
+  uint8_t hidingEpoch = 0;
+  uint16_t hiding = 0;
 };
 
 // What a leader knows in its leader epoch.
@@ -38,6 +40,8 @@ struct Leadership {
 // These last for as long as the broker leads.
 struct Waits {
   uint8_t deletion = 0;  // the log start that a DeleteRecords waits for
+  uint8_t trim = 0;      // the same for one that hides
+  Set echoes;            // the followers that have heard since what the leader hides
   Set successors;
   uint8_t handOverEnd = 0;  // what they must copy first
 };
@@ -56,12 +60,15 @@ struct Broker {
   Waits waits;
   Proposal proposal;  // it may arrive after the broker has died
   bool isStopping = false;
+  uint8_t leadersHiddenEnd = 0;
 };
 
 struct Clients {
   Records promised = {};  // acknowledged, or committed and so readable
   Records seen = {};      // by consumers, at any replica
   Set promisedNames, deletedNames;
+  Set trimmedNames;      // the controller has agreed to hide them, and no restore has brought them back
+  Set hiddenNames;       // their trim is acknowledged, and no restore has followed
   uint8_t logStart = 0;  // of the last acknowledged deletion
   uint8_t latestOffset = 0;
 };
@@ -80,6 +87,7 @@ struct Losses {
 struct State {
   Controller controller;
   uint8_t leaderEpoch = 1;
+  uint8_t hidingEpoch = 0;  // Hidden::epoch
   std::array<Broker, kBrokersMax> brokers;
   std::array<Disk, kBrokersMax> disks;
   Set running;
@@ -94,6 +102,7 @@ struct State {
   Clients clients;
   Losses losses;
   bool isOver = false;  // a loss was excused, so nothing is promised any more
+  uint8_t padding = 0;
 
   const Metadata& metadata() const { return metadataOf(controller.image); }
   bool isInformed(Node node) const { return (running - delayed).has(node); }

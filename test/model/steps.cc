@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "hidden.h"
 #include "promises.h"
 #include "replicas.h"
 
@@ -441,9 +442,10 @@ void addSettings(StepList& list) {
       });
 }
 
-void addDeletions(StepList& list) {
+// A trim that is not kept, or retention.
+void addRemovals(StepList& list) {
   list.add(
-      "{} deletes a record",
+      "{} removes a record",
       [](const State& s, Node n) { return s.leads(n) && s.disks[n].log.start < s.disks[n].log.highWatermark; },
       [](State& s, Node n) {
         Log& log = s.disks[n].log;
@@ -451,6 +453,62 @@ void addDeletions(StepList& list) {
         log.deleteTo(log.start + 1);
         s.brokers[n].waits.deletion = log.start;
         s.brokers[n].leadership.atLogStart = {};
+      },
+      &Bounds::changes);
+}
+
+bool leadsNow(const State& s, Node n) { return s.leads(n) && s.brokers[n].view.epoch == s.leaderEpoch; }
+
+// replica/hidden_records.cc
+void addTrims(StepList& list) {
+  list.add(
+      "{} trims a record",
+      [](const State& s, Node n) { return leadsNow(s, n) && visibleStart(s, n) < s.disks[n].log.highWatermark; },
+      [](State& s, Node n) {
+        Log& log = s.disks[n].log;
+        const auto to = static_cast<uint8_t>(visibleStart(s, n) + 1);
+        log.synced = std::max(log.synced, to);
+        if (!send(s, hidingProposal(s, n, to)).isGranted) return;
+        s.clients.trimmedNames = s.clients.trimmedNames | log.namesBelow(to);
+        s.brokers[n].waits.trim = to;
+      },
+      &Bounds::changes);
+  list.add(
+      "{} limits the hidden offsets to its log",
+      [](const State& s, Node n) { return leadsNow(s, n) && mustCorrectHidden(s, n); },
+      [](State& s, Node n) { send(s, hidingProposal(s, n, 0)); });
+  list.add(
+      "{} removes hidden records",
+      [](const State& s, Node n) { return s.leads(n) && removalGoal(s, n) > s.disks[n].log.start; },
+      [](State& s, Node n) {
+        const uint8_t goal = removalGoal(s, n);
+        s.clients.deletedNames = s.clients.deletedNames | s.disks[n].log.namesBelow(goal);
+        s.disks[n].log.deleteTo(goal);
+        s.brokers[n].leadership.atLogStart = {};
+      });
+  if (options.has("erase"))
+    addRequest(list, "the hidden records are erased", {Kind::eraseHidden},
+               [](const State& s) { return s.metadata().hiding != 0; });
+}
+
+// api/routes/restore.cc, with `partial` and the earliest time.
+void addUntrims(StepList& list) {
+  const auto firstKept = [](const State& s, Node n) {
+    const metadata::HiddenRef& record = hidingOf(s.metadata().hiding).record;
+    return record ? std::max(static_cast<uint8_t>(record->removeBelow.value()), s.disks[n].log.start) : UINT8_MAX;
+  };
+  list.add(
+      "the records that {} hides are restored",
+      [=](const State& s, Node n) { return leadsNow(s, n) && s.isInformed(n) && firstKept(s, n) < visibleStart(s, n); },
+      [=](State& s, Node n) {
+        const auto start = static_cast<uint8_t>(firstKept(s, n));
+        if (!send(s, {.kind = Kind::restoreHidden, .number = start}).isGranted) return;
+        s.clients.trimmedNames = s.clients.trimmedNames - s.disks[n].log.namesFrom(start);
+        s.clients.hiddenNames = {};
+        for (Broker& broker : s.brokers) {  // a trim that is acknowledged later has come first
+          broker.waits.trim = 0;
+          broker.waits.echoes = {};
+        }
       },
       &Bounds::changes);
 }
@@ -476,7 +534,9 @@ std::vector<Step> stepsOfSearch() {
   if (options.has("stop")) options.acksOne ? addPreparedStops(list) : addStops(list);
   if (options.has("damage")) addDamage(list);
   if (options.has("disk")) addFailedDisks(list);
-  if (options.has("trim")) addDeletions(list);
+  if (options.has("remove")) addRemovals(list);
+  if (options.has("trim")) addTrims(list);
+  if (options.has("untrim")) addUntrims(list);
   return std::move(list.steps);
 }
 
