@@ -8,6 +8,7 @@ import sys
 import planting
 
 HIDDEN, PLANNER = "src/replica/hidden_records.cc", "src/controller/planner_hidden.cc"
+ERASURE = "src/api/erasure.cc"
 
 FAULTS = {
     "a stale follower serves hidden records": (HIDDEN, "std::max(committedEnd(), leadersEnd_)", "committedEnd()"),
@@ -20,8 +21,16 @@ FAULTS = {
     "an erasure removes nothing": (PLANNER, "raiseRemoval(next, next.start, HiddenRemoval::erased);", ""),
     "a full disk keeps hidden records": ("src/broker/kept_space.cc", "evictHidden(kept.id, *kept.hiddenEnd);", "{}"),
     "a restore conceals a loss": ("src/controller/keeping.cc", "return {wanted, available,", "return {available, available,"),
-    "a trim without a controller is forgotten": (HIDDEN, "replica_.log_->setUnreportedEnd(offsets.end);", "{}"),
-    "a follower does not hear of such a trim": ("src/replica/partition_leader.cc", "news.unreportedEnd = log().unreportedEnd();", ""),
+    "a trim without a controller is not reported": (HIDDEN, "unreported_ = {offsets, cause};", ""),
+    "one trim too many is kept": (PLANNER, "keptEnds.size() > metadata::kTrimsKept", "keptEnds.size() > metadata::kTrimsKept + 1"),
+    "one trim too few is kept": (PLANNER, "keptEnds.size() > metadata::kTrimsKept", "keptEnds.size() >= metadata::kTrimsKept"),
+    "a restored topic forgets its former retention": ("src/controller/kept_topics.cc", "if (plan->formerRetention) {", "if (false) {"),
+    "compaction joins hidden segments with later ones": ("src/storage/log_clean.cc", "log_.start.hiddenEnd();\n", "Offset(0);\n"),
+    "an upload joins hidden records with later ones": ("src/tier/upload.cc", "segment.hiddenEnd = manifest.hiddenEnd;", ""),
+    "an erasure conceals a file that also has later records": (ERASURE, "erased.mixed.push_back(offsets);", "{}"),
+    "an erasure does not wait for the store": (ERASURE, "tiered == nullptr || !tiered->hasRemovedBelow(below);", "false;"),
+    "an erasure leaves the cache of tiered records": (ERASURE, "if (tier::Tiering* tiering = context.tieringOf(shard))",
+                                                      "if (tier::Tiering* tiering = nullptr)"),
     "a diverged replica sets hidden records aside": (PLANNER, "partition.cutHidden.push_back({asked.epochEnd, records});", "{}"),
     "a manifest drops hidden objects": ("src/tier/tiered_partition.cc", "dropBelow(next, partition_->storedStart());", "dropBelow(next, partition_->logStart());"),
 }

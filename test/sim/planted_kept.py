@@ -10,6 +10,7 @@ import sys
 import planting
 
 PLAN, FOLDERS, GROUPS = "src/controller/kept_topics.cc", "src/storage/log_directory_kept.cc", "src/coordinator/groups_kept.cc"
+PRODUCERS, LEFTOVERS = "src/storage/producer_state.cc", "src/storage/disks/erasure.cc"
 
 FAULTS = {
     "a replica that was not in sync counts as complete": (PLAN, " && std::ranges::count(candidates_, node) > 0;", ";"),
@@ -18,7 +19,17 @@ FAULTS = {
     "a lost end goes unnoticed": (FOLDERS, ".formerEnd = std::max(folder.highWatermark, folder.acknowledged)", ".formerEnd = folder.mark"),
     "open transactions stay open": ("src/replica/partition_restored.cc", "restoredEpoch_ == LeaderEpoch(0)", "restoredEpoch_ >= LeaderEpoch(0)"),
     "a group's offsets are not kept": (GROUPS, "if (!hasRoomToKeep(topic.id, now.image)) {", "if (hasRoomToKeep(topic.id, now.image)) {"),
-    "a namesake's commit is restored": ("src/coordinator/namesakes.cc", "deletion.isReused ? Verdict::doubtful", "deletion.isReused ? Verdict::certain"),
+    "members keep their positions": ("src/coordinator/groups.cc", "if (restored) removeMembers(", "if (false) removeMembers("),
+    "a producer's sequence cannot jump": (PRODUCERS, "if (isFromBefore && isAhead) return", "if (false) return"),
+    "a producer's sequence can jump again": (PRODUCERS, "if (isFromBefore && isAhead) return", "if (isAhead) return"),
+    "the aborted transaction's producer is fenced for good": (PRODUCERS, "endsWithMarker && batch.epoch + 1 == producer.epoch", "false"),
+    "the leader epoch stays below the namesake's": (PLAN, "raiseEpochs(plan.partitions, *other->topic);", "{}"),
+    "a renamed topic takes writes by its id": (PLAN, "kept->deleted + kClientMetadataAgeMs;", "kept->deleted;"),
+    "a renamed topic refuses them for an hour": (PLAN, "kClientMetadataAgeMs = 300'000", "kClientMetadataAgeMs = 3'600'000"),
+    "a restore turns the retention off": (PLAN, "request.keepsAll ? withoutRetention", "true ? withoutRetention"),
+    "an erasure leaves the journal": (LEFTOVERS, "if (journal) journal->eraseAtNextCheckpoint();", ""),
+    "an erasure conceals the quarantine": (LEFTOVERS, "found.push_back({Leftover::Kind::quarantine, path});", "{}"),
+    "an erasure does not wait for the objects": ("src/api/erasure.cc", "row.second.name == deletedTopic;", "false;"),
     "a broker that was down misses the new name": ("src/storage/disks/kept.cc", "!name.empty() && name != log.name.topic", "name == \"\\n\""),
     "erased folders stay": ("src/broker/kept_logs.cc", ": image.keptTopic(id.topic) != nullptr;", ": true;"),
 }

@@ -1,7 +1,10 @@
 #include "hiding.h"
 
+#include <fmt/ranges.h>
+
 #include "fleet.h"
 #include "keyed_writer.h"
+#include "remains.h"
 #include "run_to_end.h"
 #include "sim_store.h"
 #include "wire/alter_partition_reassignments_request.h"
@@ -10,6 +13,8 @@
 #include "wire/create_topics_response.h"
 #include "wire/delete_records_request.h"
 #include "wire/delete_records_response.h"
+#include "wire/delete_topics_request.h"
+#include "wire/delete_topics_response.h"
 #include "wire/elect_leaders_request.h"
 #include "wire/elect_leaders_response.h"
 #include "wire/explain_request.h"
@@ -29,6 +34,7 @@ class HidingRun {
       : world({.seed = options.seed}),
         random_(~options.seed),
         isTiered_(options.seed % 3 == 0),
+        isCompacted_(options.seed % 4 == 0),
         store_(world, random_.fork(), marks) {
     if (options.trace) world.trace().setSink(options.trace);
     fleet_.pluginsOf = [this](const Broker& broker) { return store_.pluginsFor(broker.node.id()); };
@@ -42,6 +48,8 @@ class HidingRun {
                             {"remote.log.manager.task.interval.ms", "200", "sim"},
                             {"remote.log.storage.url", SimStore::kUrl, "sim"},
                             {"auto.leader.rebalance.enable", "false", "sim"},
+                            {"log.cleaner.backoff.ms", "500", "sim"},
+                            {"log.cleaner.dedupe.buffer.size", "1048576", "sim"},
                             {"disk.reserve.bytes", "0", "sim"},
                             {"log.journal.bytes", "65536", "sim"}};
     }
@@ -59,10 +67,14 @@ class HidingRun {
  private:
   static constexpr const char* kTopic = "hiding";
   static constexpr int64_t kSegmentBytes = 2000;
+  static constexpr size_t kTrimsPromised = 16;
 
   struct Moment {  // just before a deletion
     WallMs time;
     int64_t start;
+  };
+  struct Trim {
+    int64_t first, end;
   };
 
   TopicIdPartition id(std::string_view topic = kTopic) const { return {fleet_.metadata.latest().topic(topic)->id, 0}; }
@@ -136,7 +148,8 @@ class HidingRun {
     const Broker& any = fleet_.anyBroker();
     KafkaClient client(*shard_, {(any.isServing() ? any : *fleet_.brokers[0]).node.host(), 9092});
     const auto reply =
-        co_await client.call(wire::ExplainRequest{.subject = std::move(route), .arguments = asBytes(arguments)}, 0);
+        co_await client.call(wire::ExplainRequest{.subject = route, .arguments = asBytes(arguments)}, 0, 70s);
+    world.tell("{} {}: {}", route, arguments, reply.message.errorMessage.value_or("done"));
     if (reply.message.errorCode == Error::none) co_return Result<void>();
     co_return Failure(reply.message.errorCode, reply.message.errorMessage.value_or(""));
   }
@@ -147,10 +160,25 @@ class HidingRun {
     co_await world.sleep(5ms);
   }
 
+  void noteTrim(int64_t offset) {
+    if (offset <= start_) return;
+    std::erase_if(keptTrims_, [this](const Trim& trim) { return trim.end <= gone_; });
+    keptTrims_.push_back({std::exchange(start_, offset), offset});
+    if (keptTrims_.size() <= kTrimsPromised) return;
+    gone_ = keptTrims_.front().end;
+    ++marks["oldest-trim-removed"];
+  }
+
+  void lowerStart(int64_t offset) {
+    start_ = offset;
+    std::erase_if(keptTrims_, [offset](const Trim& trim) { return trim.first >= offset; });
+    for (Trim& trim : keptTrims_) trim.end = std::min(trim.end, offset);
+  }
+
   Co<void> deleteBelow(int64_t offset) {
     wire::DeleteRecordsRequest request{.topics = {{.name = kTopic, .partitions = {{.offset = offset}}}},
                                        .timeoutMs = 20'000};
-    start_ = std::max(start_, offset);
+    noteTrim(offset);
     const auto reply = co_await insist(*shard_, *client_, request, 2);
     if (const int64_t told = reply.message.topics.at(0).partitions.at(0).lowWatermark; told != start_)
       violated("start-kept: a trim to {} reports the start {}", start_, told);
@@ -184,13 +212,18 @@ class HidingRun {
     if (values != writer_->valuesFrom(start_)) violated("{}: the records from offset {} on differ", check, start_);
   }
 
+  std::vector<DirectoryEntry> filesOf(NodeId replica) {
+    const auto files = brokerOf(replica).node.disk().mount(std::make_shared<bool>(false), 0);
+    return files->list(fmt::format("/data/{}-0", kTopic));
+  }
+
   // Whether a replica has a file, renamed for its deletion or not, with only records below the offset.
   bool hasSegmentBelow(int64_t offset) {
+    const bool countsRenamed = !isTiered_ && !isCompacted_;  // local retention and compaction rename files too
     return std::ranges::any_of(assignment().replicas, [&](NodeId node) {
-      const auto files = brokerOf(node).node.disk().mount(std::make_shared<bool>(false), 0);
-      const std::vector<DirectoryEntry> entries = files->list(fmt::format("/data/{}-0", kTopic));
-      return std::ranges::count_if(entries, [&](const DirectoryEntry& entry) {
-               const bool isLog = entry.name.ends_with(".log") || (!isTiered_ && entry.name.ends_with(".log.deleted"));
+      return std::ranges::count_if(filesOf(node), [&](const DirectoryEntry& entry) {
+               const bool isLog =
+                   entry.name.ends_with(".log") || (countsRenamed && entry.name.ends_with(".log.deleted"));
                return isLog && std::stoll(entry.name) <= offset;
              }) > 1;
     });
@@ -219,6 +252,17 @@ class HidingRun {
     co_await deleteBelow(random_.chance(1, 4) ? writer_->end() : anyOffset());
   }
 
+  Co<void> trimOften() {
+    for (uint64_t left = random_.between(kTrimsPromised - 2, kTrimsPromised + 4); left > 0; --left) {
+      co_await writer_->pad(random_.between(1, 3));
+      co_await noteMoment();
+      co_await deleteBelow(static_cast<int64_t>(random_.between(start_ + 1, writer_->end())));
+    }
+    co_await checkRemoved(gone_);
+    // The oldest trim that is kept, or the one before it.
+    if (moments_.size() > kTrimsPromised) co_await restoreTo(moments_.size() - kTrimsPromised - random_.below(2));
+  }
+
   Co<void> trimOpenTransaction() {
     co_await writer_->transact("open");
     co_await writer_->pad(random_.between(1, 12));
@@ -244,7 +288,7 @@ class HidingRun {
     co_await trimmed;
   }
 
-  // The replicas must remember the trim until one of them can report it.
+  // The trim is not kept. Only a leader that goes on can report that.
   Co<void> trimWithoutController() {
     if (isTiered_) co_return;  // that has always needed the controller
     const int64_t before = start_;
@@ -261,10 +305,11 @@ class HidingRun {
     if (crashes == 1 && std::ranges::count(assignment().isr, successor) > 0)
       co_await await("in-sync-again", "a new leader", [&] { return assignment().leader == successor; });
     co_await healAll();
-    const bool hasMoved = start_ > before;
+    const bool isReported = start_ > before && crashes == 0;
+    if (start_ > before && !isReported) unnamed_ = start_;
     if (random_.chance(1, 2)) co_await restore();
     co_await await("loss-named", "that the metadata shows the trim",
-                   [&] { return !hasMoved || (hidden() && hidden()->removeBelow.value() >= start_); });
+                   [&] { return !isReported || (hidden() && hidden()->removeBelow.value() >= start_); });
   }
 
   Co<void> lowerRetention() {
@@ -276,49 +321,138 @@ class HidingRun {
     co_await await("start-kept", "that retention moves the start",
                    [&] { return hidden() && hidden()->start.value() > start_; });
     if (random_.chance(1, 3)) co_await crash();
+    if (random_.chance(1, 3)) co_await deleteAndRestoreTopic();
     co_await configure(name, "-1");
     co_await healAll();
     co_await world.sleep(2s);  // for a proposal that is under way
     start_ = hidden()->start.value();
   }
 
+  // What was hidden stays so, and no retention that was lowered removes it.
+  Co<void> deleteAndRestoreTopic() {
+    const TopicId topic = id().topic;
+    co_await healAll();
+    co_await insist(*shard_, *client_, wire::DeleteTopicsRequest{.topicNames = {kTopic}, .timeoutMs = 5000}, 5);
+    co_await healAll();
+    const Result<void> restored = co_await callRoute("deleted.restore", fmt::format(R"(,"id":"{}")", topic));
+    if (!restored) violated("restore-complete: the whole topic: {}", restored.failure().message);
+    co_await healAll();
+    co_await world.sleep(4s);  // for a check of the retention
+    ++marks["topic-restored"];
+  }
+
   Co<void> restore() {
-    if (moments_.empty()) co_return;
-    const size_t index = random_.below(moments_.size());
+    if (!moments_.empty()) co_await restoreTo(random_.below(moments_.size()));
+  }
+
+  Co<void> restoreTo(size_t index) {
     const Moment moment = moments_[index];
     if (moment.start >= start_) co_return;
     const std::string since = fmt::format(R"(,"since_ms":{})", moment.time.value());
     const Result<void> restored = co_await callRoute("deleted.restore", since);
     const bool missesCut = cuts_.upper_bound(moment.start) != cuts_.end();
     if (moment.start < gone_ || missesCut) {
-      if (restored) violated("loss-named: a restore to {} succeeds, although records are gone", moment.start);
-      ++marks["restore-refused"];
-      const Result<void> partial = co_await callRoute("deleted.restore", since + R"(,"partial":true)");
+      if (restored && (missesCut || gone_ > unnamed_))
+        violated("loss-named: a restore to {} succeeds, although records are gone", moment.start);
+      ++marks[restored ? "loss-unnamed" : "restore-refused"];
+      Result<void> partial;
+      if (!restored) partial = co_await callRoute("deleted.restore", since + R"(,"partial":true)");
       if (partial.has_value() != (gone_ < start_))
         violated("erased-gone: the offsets [{}, {}) are kept, and a partial restore says: {}", gone_, start_,
                  partial ? "done" : partial.failure().message);
-      start_ = std::min(start_, std::max(gone_, moment.start));
+      lowerStart(std::min(start_, std::max(gone_, moment.start)));
       cuts_.erase(cuts_.upper_bound(start_), cuts_.end());
       std::erase_if(moments_, [this](const Moment& later) { return later.start >= start_; });
       co_return co_await checkRecords("erased-gone");
     }
     if (!restored) violated("restore-complete: to offset {}: {}", moment.start, restored.failure().message);
     ++marks["restored"];
-    start_ = moment.start;
+    lowerStart(moment.start);
     moments_.resize(index);
     co_await checkRecords("restore-complete");
   }
 
-  Co<void> erase() {
+  Co<Result<void>> askErasure() {
+    const Result<void> erased = co_await callRoute("deleted.erase", "");
+    if (!erased) co_return erased;
+    Tags tags = writer_->tagsOf(0, start_);
+    tags.insert(cutTags_.begin(), cutTags_.end());
+    if (const auto places = placesWith(tags, fleet_, store_); !places.empty())
+      violated("erased-bytes: the erasure below {} succeeds, but {}", start_, fmt::join(places, "; "));
+    ++marks["bytes-gone"];
+    co_return erased;
+  }
+
+  // Returns the offset of the trim that the refusal names, if the erased records share a file with later ones.
+  Co<std::optional<int64_t>> eraseWholeFiles() {
+    static constexpr std::string_view kTrimAdvice = "mq topic trim --before ";
     // A broker that has just restarted may not be reached yet.
     for (int attempt = 1;; ++attempt) {
-      const Result<void> erased = co_await callRoute("deleted.erase", "");
-      if (erased) break;
-      if (erased.errorCode() != Error::brokerNotAvailable || attempt == 10)
-        violated("erased-gone: {}", erased.failure().message);
+      const Result<void> erased = co_await askErasure();
+      const std::string refusal = erased ? "" : erased.failure().message;
+      const size_t advice = refusal.find(kTrimAdvice);
+      if (erased || advice != std::string::npos) {
+        co_await checkRemoved(start_);
+        co_return erased ? std::nullopt : std::optional(std::stoll(refusal.substr(advice + kTrimAdvice.size())));
+      }
+      if (attempt == 10) violated("erased-gone: {}", refusal);
+      deleteNamedFiles(refusal, fleet_);
       co_await world.sleep(1s);
     }
-    co_await checkRemoved(start_);
+  }
+
+  Co<void> erase() {
+    const bool followsAdvice = random_.chance(2, 3);
+    for (std::optional<int64_t> advised; (advised = co_await eraseWholeFiles()) && followsAdvice;) {
+      if (*advised <= start_) violated("erased-bytes: the erasure below {} advises a trim to {}", start_, *advised);
+      ++marks["trim-advised"];
+      co_await noteMoment();
+      co_await deleteBelow(*advised);
+    }
+  }
+
+  // The highest offset at which both replicas begin a segment.
+  int64_t lastCommonSegment() {
+    std::map<int64_t, size_t> counts;
+    for (const NodeId node : assignment().replicas)
+      for (const DirectoryEntry& entry : filesOf(node))
+        if (entry.name.ends_with(".log")) ++counts[std::stoll(entry.name)];
+    std::erase_if(counts, [](const auto& row) { return row.second < 2; });
+    return counts.empty() ? 0 : counts.rbegin()->first;
+  }
+
+  // Compaction and uploads come after the trim, and must not put its records into one file with later ones.
+  Co<void> eraseAfterJobs() {
+    co_await configure("min.compaction.lag.ms", "86400000");
+    co_await healAll();
+    store_.faults.isFull = true;
+    writer_->noteRemovalBelow(gone_);
+    const int64_t before = writer_->end();
+    co_await writer_->churn(30);
+    const int64_t offset = isTiered_ ? writer_->end() - 1 : lastCommonSegment();
+    co_await writer_->churn(30);
+    if (offset <= before) violated("erased-bytes: the replicas share no segment above offset {}", before);
+    co_await noteMoment();
+    co_await deleteBelow(offset);
+    store_.faults.isFull = false;
+    co_await configure("min.compaction.lag.ms", "0");
+    if (isTiered_) co_await configure("local.retention.bytes", "1");
+    for (int round = 0; round < 3; ++round) {  // a compaction joins what an earlier one has made small
+      co_await writer_->churn(15);
+      co_await world.sleep(2s);
+    }
+    const auto hasLocalCopy = [&](NodeId node) {
+      return std::ranges::any_of(filesOf(node), [&](const DirectoryEntry& entry) {
+        return entry.name.ends_with(".log") && std::stoll(entry.name) < offset;
+      });
+    };
+    if (isTiered_) {
+      co_await await("erased-bytes", "an upload",
+                     [&] { return std::ranges::none_of(assignment().replicas, hasLocalCopy); });
+      co_await configure("local.retention.bytes", "-2");
+    }
+    if (const std::optional<int64_t> advised = co_await eraseWholeFiles())
+      violated("erased-bytes: a file was made that has the offsets {} to {}", offset - 1, *advised - 1);
   }
 
   Co<void> endWindow() {
@@ -362,7 +496,8 @@ class HidingRun {
 
   // The new leader gives hidden offsets to new records, perhaps after their removal was ordered.
   Co<void> electUncleanly() {
-    if (isTiered_) co_return;  // the store has the records that the new leader lacks
+    if (isTiered_) co_return;     // the store has the records that the new leader lacks
+    if (isCompacted_) co_return;  // the lost records may have replaced older values
     const NodeId loser = assignment().leader, winner = follower();
     const int64_t common = co_await reader_->offsetAt(kTopic, -1);
     co_await fleet_.stop(brokerOf(winner));
@@ -370,14 +505,15 @@ class HidingRun {
     co_await noteMoment();
     co_await deleteBelow(writer_->end());
     if (random_.chance(1, 2)) {
-      std::ignore = co_await callRoute("deleted.erase", "");  // it names the silent broker
+      std::ignore = co_await askErasure();  // it names the silent broker
       gone_ = common;
     }
     co_await fleet_.stop(brokerOf(loser));
     fleet_.start(brokerOf(winner));
     co_await makeLeader(winner, true);
+    cutTags_.merge(writer_->tagsOf(common, INT64_MAX));
     writer_->loseFrom(common);
-    start_ = common;
+    lowerStart(common);
     cuts_.insert(common);
     co_await writer_->pad(random_.between(1, 40));
     co_await healAll();
@@ -408,12 +544,15 @@ class HidingRun {
                                           {"trim-open", &HidingRun::trimOpenTransaction},
                                           {"trim-stale", &HidingRun::trimWithStaleFollower},
                                           {"trim-crash", &HidingRun::trimDuringCrash},
+                                          {"trim-often", &HidingRun::trimOften},
                                           {"lowered", &HidingRun::lowerRetention}};
   static constexpr Action kTroubles[] = {{"crash", &HidingRun::crash},
                                          {"move", &HidingRun::moveReplica},
                                          {"unclean", &HidingRun::electUncleanly},
                                          {"no-controller", &HidingRun::trimWithoutController},
                                          {"erase", &HidingRun::erase},
+                                         {"erase-after-jobs", &HidingRun::eraseAfterJobs},
+                                         {"topic-deleted", &HidingRun::deleteAndRestoreTopic},
                                          {"window", &HidingRun::endWindow},
                                          {"space", &HidingRun::needSpace}};
 
@@ -436,6 +575,7 @@ class HidingRun {
     co_await healAll();
     co_await createTopic("__transaction_state", {1}, {{"cleanup.policy", "compact"}});
     metadata::Configs configs{{"remote.storage.enable", isTiered_ ? "true" : "false"}};
+    if (isCompacted_) configs.insert({{"cleanup.policy", "compact,delete"}, {"min.cleanable.dirty.ratio", "0"}});
     co_await createTopic(kTopic, {2, 3}, std::move(configs));
     for (int round = 0; round < 8; ++round) {
       co_await write();
@@ -450,7 +590,7 @@ class HidingRun {
   }
 
   Prng random_;
-  const bool isTiered_;
+  const bool isTiered_, isCompacted_;
   SimStore store_;
   Fleet fleet_{world, random_, marks};
   Shard* shard_ = nullptr;
@@ -460,7 +600,10 @@ class HidingRun {
 
   int64_t start_ = 0;       // as clients must see it
   int64_t gone_ = 0;        // no restore returns the records below it
+  int64_t unnamed_ = 0;     // the metadata may not know that the records below it were deleted
   std::set<int64_t> cuts_;  // where unclean elections have cut off hidden records
+  Tags cutTags_;            // of those records
+  std::vector<Trim> keptTrims_;
   std::vector<Moment> moments_;
 };
 

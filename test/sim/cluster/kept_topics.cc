@@ -2,11 +2,16 @@
 
 #include <fmt/ranges.h>
 
+#include <ranges>
+
 #include "base/crc32c.h"
 #include "fleet.h"
 #include "keyed_writer.h"
+#include "record/builder.h"
 #include "record/records.h"
+#include "remains.h"
 #include "run_to_end.h"
+#include "running_clients.h"
 #include "sim_store.h"
 #include "storage/disks.h"
 #include "tier/keys.h"
@@ -28,6 +33,8 @@
 #include "wire/offset_commit_response.h"
 #include "wire/offset_fetch_request.h"
 #include "wire/offset_fetch_response.h"
+#include "wire/produce_request.h"
+#include "wire/produce_response.h"
 
 namespace mq::sim {
 namespace {
@@ -56,6 +63,8 @@ class KeptTopicRun {
                                     {"remote.log.storage.url", SimStore::kUrl},
                                     {"remote.log.manager.task.interval.ms", "200"},
                                     {"log.retention.check.interval.ms", "500"},
+                                    {"log.cleaner.backoff.ms", "500"},
+                                    {"log.cleaner.dedupe.buffer.size", "1048576"},
                                     {"log.journal.bytes", "65536"},
                                     {"disk.reserve.bytes", "0"}};
       if (nodes > 1) settings["controllers"] = fmt::to_string(fmt::join(controllers, ","));
@@ -83,14 +92,19 @@ class KeptTopicRun {
     std::string name;
     TopicId id = {};
     bool isTiered = false;
+    bool isCompacted = false;
+    metadata::Configs configs = {};
+    Instant deletedAfter = {};
     int64_t start = 0;
     int64_t groupOffset = 0;
     Batches batches = {};
     bool isInTransaction = false;
     bool maySetAside = false;
-    bool wasMoved = false;       // a copy that the move has replaced is set aside if the partition has no leader
-    bool mayLoseOffset = false;  // the coordinator may hear of the deletion only together with a namesake
+    bool wasMoved = false;  // a copy that the move has replaced is set aside if the partition has no leader
+    bool mayGetNamesakesOffset = false;  // the coordinator may hear of the deletion only after that commit
   };
+  static constexpr int64_t kNamesakesOffset = 2000;
+  static constexpr const char* kReplace = R"(,"replace":true)";
 
   const metadata::Image& image() const { return fleet_.metadata.latest(); }
   const metadata::Partition& partition() const { return *image().partition({doomed_.id, 0}); }
@@ -104,6 +118,19 @@ class KeptTopicRun {
 
   Co<void> settle() {
     if (!co_await fleet_.settle()) violated("in-sync-again: all brokers run, and a replica is out of sync");
+  }
+
+  Co<void> awaitMetadata() {
+    return expect("kept-progress: a broker's metadata stays behind", [this, offset = image().offset()] {
+      return std::ranges::all_of(fleet_.brokers,
+                                 [&](const auto& each) { return fleet_.metadata.appliedBy(each->id()) >= offset; });
+    });
+  }
+
+  Co<void> stopLeader() {
+    if (fleet_.isAlone()) co_return;
+    co_await fleet_.stop(broker(partition().leader));
+    co_await settle();
   }
 
   // --- the operator
@@ -264,10 +291,42 @@ class KeptTopicRun {
     request.topics.emplace().push_back({.name = image().topic(doomed_.id)->name, .partitionIndexes = {0}});
     const auto reply = co_await insist(*shard_, *client_, request, 5);
     const int64_t offset = reply.message.topics.at(0).partitions.at(0).committedOffset;
-    if (offset == -1 && doomed_.mayLoseOffset)
+    if (offset == kNamesakesOffset && doomed_.mayGetNamesakesOffset)
       ++marks["kept-offset-doubted"];
     else if (offset != doomed_.groupOffset)
       violated("kept-offsets: {} in place of {}", offset, doomed_.groupOffset);
+  }
+
+  void checkSettings() const {
+    if (*image().topicConfigs(image().topic(doomed_.id)->name) != doomed_.configs)
+      violated("kept-settings: {} has other settings than before", doomed_.name);
+  }
+
+  // As a producer that has not looked the name up since the deletion.
+  Co<void> checkRenamedRefusesId() {
+    const std::string name = image().topic(doomed_.id)->name;
+    if (name == doomed_.name || world.now() > doomed_.deletedAfter + 4min) co_return;
+    record::BatchBuilder builder({});
+    builder.add({.timestamp = shard_->wallNow(), .key = asBytes(name)});
+    record::Workspace workspace;
+    const Buffer batch = builder.build(workspace);
+    wire::ProduceRequest request{.acks = -1, .timeoutMs = 5000};
+    request.topicData = {{.name = name, .topicId = doomed_.id, .partitionData = {{.records = wire::Blob(batch)}}}};
+    KafkaClient client(*shard_, {broker(partition().leader).node.host(), 9092});
+    if (const Error error = errorOf((co_await client.call(request, 13)).message); error != Error::unknownTopicId)
+      violated("kept-renamed: a write by the id of {} gets {}", name, error);
+    if (!random_.chance(1, 6)) co_return;
+    co_await world.sleep(5min);
+    co_await insist(*shard_, *client_, request, 13);
+    ++marks["kept-id-accepted"];
+  }
+
+  // Under its own name only, because the coordinator refuses a partition that is not in the transaction.
+  Co<void> checkTransactionFenced(KeyedWriter& writer) {
+    if (!doomed_.isInTransaction || image().topic(doomed_.id)->name != doomed_.name) co_return;
+    if (const Error error = co_await writer.offerInTransaction(); error != Error::unknownProducerId)
+      violated("kept-fenced: a write in the aborted transaction gets {}", error);
+    ++marks["kept-fenced"];
   }
 
   bool hasEntry(const char* folder, const std::string& prefix) {
@@ -292,11 +351,12 @@ class KeptTopicRun {
     if (doomed_.isTiered) configs = {{"remote.storage.enable", "true"}, {"local.retention.bytes", "1"}};
     if (isUnclean) configs = {{"unclean.leader.election.enable", "true"}};
     if (!isUnclean && !fleet_.isAlone() && random_.chance(1, 2)) configs["min.insync.replicas"] = "2";
+    if (doomed_.isCompacted) configs.insert({{"cleanup.policy", "compact,delete"}, {"min.cleanable.dirty.ratio", "0"}});
     co_await create(doomed_.name, configs);
     co_await settle();
     doomed_.id = image().topic(doomed_.name)->id;
     co_await writer.churn(random_.between(5, 60));
-    co_await world.sleep(doomed_.isTiered ? 3s : 300ms);
+    co_await world.sleep(doomed_.isTiered || doomed_.isCompacted ? 3s : 300ms);
     marks["kept-tiered"] += !image().tierHead({doomed_.id, 0})->isEmpty();
     if (random_.chance(1, 3)) {
       doomed_.start = static_cast<int64_t>(random_.below(static_cast<uint64_t>(writer.end())));
@@ -304,6 +364,8 @@ class KeptTopicRun {
       request.topics = {{.name = doomed_.name, .partitions = {{.partitionIndex = 0, .offset = doomed_.start}}}};
       co_await insist(*shard_, *client_, request, 2);
     }
+    if (random_.chance(1, 3))
+      co_await configure({metadata::ResourceType::topic, doomed_.name}, "retention.ms", "86400000");
     if (isUnclean) {
       co_await electUncleanly(writer);
     } else if (!fleet_.isAlone() && random_.chance(1, 2)) {
@@ -322,23 +384,22 @@ class KeptTopicRun {
     }
   }
 
-  // Returns the argument that gives the restored topic a free name.
+  // Returns the argument that gives the restored topic a free name, or frees its own.
   Co<std::string> reuseName() {
+    const int64_t deletedAt = image().offset();
     if (random_.chance(1, 3)) {
       co_await fleet_.ensureServing();
       co_await create(doomed_.name, {});
       ClusterClient other(*shard_, {{anyHolder().node.host(), 9092}});  // ours knows later epochs under this name
-      doomed_.mayLoseOffset = !wasCalm_ && !fleet_.isAlone();
-      co_await commit(doomed_.name, 2000);
+      doomed_.mayGetNamesakesOffset = fleet_.metadata.appliedBy(NodeId(1)) < deletedAt;
+      co_await commit(doomed_.name, kNamesakesOffset);
       // A limit: a leader that has not heard of the deletion appends a write by name to the old topic.
-      co_await expect("kept-progress: a broker's metadata stays behind", [this, offset = image().offset()] {
-        return std::ranges::all_of(fleet_.brokers,
-                                   [&](const auto& each) { return fleet_.metadata.appliedBy(each->id()) >= offset; });
-      });
+      co_await awaitMetadata();
       co_await KeyedWriter(*shard_, other, random_.fork(), doomed_.name).pad(3);
       ++marks["kept-namesake"];
       if (random_.chance(1, 2)) co_await deleteTopic(image().topic(doomed_.name)->id);
     }
+    if (image().topic(doomed_.name) && random_.chance(1, 2)) co_return kReplace;
     const bool isRenamed = image().topic(doomed_.name) || random_.chance(1, 4);
     marks["kept-renamed"] += isRenamed;
     co_return isRenamed ? fmt::format(R"(,"as":"{}-back")", doomed_.name) : "";
@@ -373,13 +434,13 @@ class KeptTopicRun {
     co_await fleet_.ensureServing();
     co_await checkGroup();
     co_await settle();
-    if (doomed_.isInTransaction) ++marks["kept-transaction"];
-    co_await checkRecords(writer);
-    for (int round = 0; round < 2 && !fleet_.isAlone(); ++round) {
-      co_await fleet_.stop(broker(partition().leader));
-      co_await settle();
+    checkSettings();
+    for (int round = 0; round < (fleet_.isAlone() ? 1 : 3); ++round) {
+      if (round > 0) co_await stopLeader();
+      co_await checkTransactionFenced(writer);
       co_await checkRecords(writer);
     }
+    co_await checkRenamedRefusesId();
     co_await KeyedWriter(*shard_, *client_, random_.fork(), image().topic(doomed_.id)->name).pad(2);
     co_await expect("kept-tidy: a folder is left in kept/", [&] { return !hasKeptFolder(); });
     if (!doomed_.maySetAside && !doomed_.wasMoved && hasEntry("/quarantine", doomed_.name))
@@ -413,14 +474,32 @@ class KeptTopicRun {
     marks["kept-power-lost"] += !result && cutsPower;
   }
 
-  Co<void> erase() {
+  Co<Result<void>> askErasure(const KeyedWriter& writer) {
+    const Result<void> result = co_await callRoute("erase", "");
+    if (!result) co_return result;
+    if (const auto places = placesWith(writer.tagsOf(0, INT64_MAX), fleet_, store_); !places.empty())
+      violated("kept-erased: the erasure succeeds, but {}", fmt::join(places, "; "));
+    ++marks["kept-bytes-gone"];
+    co_return result;
+  }
+
+  Co<void> finishErasure(const KeyedWriter& writer) {
+    for (const Instant limit = world.now() + kAnsweredWithin;; co_await world.sleep(1s)) {
+      const Result<void> result = co_await askErasure(writer);
+      if (result) co_return;
+      if (world.now() > limit) violated("kept-erased: all brokers run, but: {}", result.failure().message);
+      deleteNamedFiles(result.failure().message, fleet_);
+    }
+  }
+
+  Co<void> erase(const KeyedWriter& writer) {
     if (voters_ > 1) co_await fleet_.ensureServing();
     const bool expires = random_.chance(1, 3);
     if (expires) co_await setWindow("1000");
     kj::Promise<void> fault = trouble();
     for (int tries = 0; image().keptTopic(doomed_.id); co_await world.sleep(500ms)) {
       if (++tries > 200) violated("kept-erased: the topic stays kept");
-      if (!expires) std::ignore = co_await callRoute("erase", "");
+      if (!expires) std::ignore = co_await askErasure(writer);
     }
     co_await fault;
     co_await settle();
@@ -433,15 +512,150 @@ class KeptTopicRun {
         return object.first.starts_with(folder) && object.first.ends_with(".log");
       });
     });
+    co_await finishErasure(writer);
     if (co_await callRoute("restore", "")) violated("kept-erased: the topic is restored");
     ++marks[expires ? "kept-expired" : "kept-erased"];
   }
 
+  // --- the episode with running clients
+
+  struct Running {
+    RunningProducer producer;
+    RunningMember member;
+    std::map<TopicId, int64_t> highestCommits = {};  // no restored offset of the group can be higher
+  };
+
+  Co<void> expectOf(Running& running, const char* what, std::function<bool()> holds) {
+    return expect(what, [&running, holds = std::move(holds)] {
+      for (const std::string& violation : {running.producer.violation, running.member.violation})
+        if (!violation.empty()) violated("{}", violation);
+      return holds();
+    });
+  }
+
+  Co<void> awaitBatches(Running& running, uint64_t count) {
+    const size_t goal = running.producer.offsets().size() + count;
+    return expectOf(running, "kept-producer: no batch is acknowledged",
+                    [&running, goal] { return running.producer.offsets().size() >= goal; });
+  }
+
+  // Once every broker knows that the topic has lost its name, no further commit can be stored for it.
+  Co<void> noteEndOf(TopicId topic, Running& running) {
+    co_await settle();
+    running.highestCommits[topic] = std::max(running.highestCommits[topic], running.member.takeHighestCommit());
+  }
+
+  // A tool creates the topic again, and the member gets further in it than it was in the first one.
+  Co<TopicId> runOnNamesake(Running& running) {
+    co_await create(doomed_.name, {});
+    co_await settle();
+    const TopicId id = image().topic(doomed_.name)->id;
+    const int64_t goal = std::exchange(running.member.limit, INT64_MAX) + 3;
+    co_await expectOf(running, "kept-member: the group does not read the namesake",
+                      [&] { return running.member.hasRead(id, goal) && running.member.committed() > goal; });
+    for (uint64_t left = fleet_.isAlone() ? 0 : random_.below(3); left > 0; --left) {
+      co_await fleet_.stop(broker(image().partition({id, 0})->leader));
+      co_await settle();
+    }
+    co_return id;
+  }
+
+  Co<void> restoreWhileRunning(TopicId id, Running& running) {
+    const metadata::TopicRef replaced = image().topic(doomed_.name);
+    doomed_.id = id;
+    running.producer.isPaused = random_.chance(1, 3);
+    const std::string arguments = replaced ? kReplace : "";
+    kj::Promise<void> fault = trouble();
+    const Result<void> result = co_await restore(arguments);
+    co_await fault;
+    co_await settle();
+    if (!result) co_await restoreOrFail(arguments);
+    if (replaced) {
+      co_await noteEndOf(replaced->id, running);
+      const metadata::KeptTopicRef kept = image().keptTopic(replaced->id);
+      if (!kept) violated("kept-replaced: the namesake is not kept");
+      if (kept->topic->partition(0)->leaderEpoch >= partition().restoredEpoch)
+        violated("kept-replaced: the leader epoch goes back to {}", partition().restoredEpoch);
+      ++marks["kept-replaced"];
+    }
+    if (running.producer.isPaused) co_await stopLeader();
+    running.producer.isPaused = false;
+    running.member.limit = INT64_MAX;
+    co_await awaitBatches(running, 3);
+    const int64_t last = running.producer.offsets().back();
+    co_await expectOf(running, "kept-member: the group does not reach the end",
+                      [&] { return running.member.hasRead(id, last); });
+    co_await expectOf(running, "kept-member: the group has skipped restored records", [&] {
+      const auto offsets = std::views::iota(std::min(running.highestCommits[id], last), last);
+      return std::ranges::all_of(offsets, [&](int64_t offset) { return running.member.hasRead(id, offset); });
+    });
+  }
+
+  Co<void> checkNoSecondJump(Running& running) {
+    running.producer.isPaused = true;
+    co_await expectOf(running, "kept-producer: no batch is acknowledged", [&] { return running.producer.isIdle(); });
+    if (random_.chance(1, 2)) co_await stopLeader();
+    ClusterClient client(*shard_, addresses());
+    const Error error = co_await running.producer.offer(client, std::ssize(running.producer.offsets()) + 1);
+    if (error != Error::outOfOrderSequenceNumber)
+      violated("kept-producer: a second gap in the sequence gets {}", error);
+  }
+
+  Co<void> checkLedger(const RunningProducer& producer, std::vector<TopicId> topics) {
+    std::set<std::pair<int64_t, int32_t>> stored;
+    for (const TopicId& id : topics) {
+      doomed_.id = id;
+      co_await restoreOrFail(R"(,"as":"other")");
+      co_await settle();
+      int32_t last = -1;
+      for (const auto [offset, sequence] : co_await readSequences(*shard_, addresses(), image().topic(id)->name)) {
+        if (std::exchange(last, sequence) >= sequence) violated("kept-producer: sequence {} is stored twice", sequence);
+        stored.emplace(offset, sequence);
+      }
+    }
+    for (int32_t sequence = 0; const int64_t offset : producer.offsets())
+      if (!stored.contains({offset, sequence++}))
+        violated("kept-producer: neither topic has sequence {} at offset {}", sequence - 1, offset);
+  }
+
+  Co<void> runThroughRestores() {
+    doomed_ = {.name = "running"};
+    co_await create(doomed_.name, {});
+    co_await settle();
+    std::vector<TopicId> topics{image().topic(doomed_.name)->id};
+    Running running{{*shard_, addresses(), random_.fork(), doomed_.name},
+                    {*shard_, addresses(), random_.fork(), doomed_.name}};
+    running.member.limit = static_cast<int64_t>(random_.between(1, 10));
+    const kj::Promise<void> producing = running.producer.run(), reading = running.member.run();
+    co_await awaitBatches(running, random_.between(20, 80));
+    co_await expectOf(running, "kept-member: the group commits nothing",
+                      [&] { return running.member.committed() == running.member.limit; });
+    kj::Promise<void> fault = trouble();
+    co_await deleteTopic(topics[0]);
+    co_await fault;
+    co_await noteEndOf(topics[0], running);
+    if (!random_.chance(1, 5)) topics.push_back(co_await runOnNamesake(running));
+    if (topics.size() > 1 && random_.chance(1, 4)) {
+      co_await deleteTopic(topics[1]);
+      co_await noteEndOf(topics[1], running);
+    }
+    const uint64_t restores = topics.size() > 1 ? random_.between(1, 3) : 1;
+    for (uint64_t count = 0; count < restores; ++count) co_await restoreWhileRunning(topics[count % 2], running);
+    marks["kept-reversed"] += restores > 1;
+    ++marks[running.member.isClassic ? "kept-classic-member" : "kept-consumer-member"];
+    co_await checkNoSecondJump(running);
+    co_await checkLedger(running.producer, topics);
+  }
+
+  std::vector<Address> addresses() const {
+    std::vector<Address> all;
+    all.reserve(fleet_.brokers.size());
+    for (const auto& each : fleet_.brokers) all.push_back({each->node.host(), 9092});
+    return all;
+  }
+
   Co<void> live(Shard& shard) {
-    std::vector<Address> addresses;
-    addresses.reserve(fleet_.brokers.size());
-    for (const auto& each : fleet_.brokers) addresses.push_back({each->node.host(), 9092});
-    ClusterClient client(shard, addresses);
+    ClusterClient client(shard, addresses());
     TwinTables reader(shard, client, random_.fork());
     shard_ = &shard;
     client_ = &client;
@@ -449,20 +663,28 @@ class KeptTopicRun {
     co_await settle();
     for (const char* name : {"__transaction_state", "__consumer_offsets"}) co_await create(name, {});
     for (int episode = 0; episode < 3; ++episode) {
-      doomed_ = {.name = fmt::format("topic{}", episode)};
+      const uint64_t fate = random_.below(5);
+      doomed_ = {.name = fmt::format("topic{}", episode), .isCompacted = fate == 0 && random_.chance(1, 2)};
       world.tell("episode {}", episode);
       KeyedWriter writer(shard, client, random_.fork(), doomed_.name);
       co_await prepare(writer);
       wasCalm_ = random_.chance(1, 2);
       if (!wasCalm_ && voters_ > 1) fleet_.startAll();
       kj::Promise<void> fault = wasCalm_ ? kj::Promise<void>(kj::READY_NOW) : trouble();
+      doomed_.deletedAfter = world.now();
       co_await deleteTopic(doomed_.id);
+      doomed_.configs = *image().keptTopic(doomed_.id)->configs;
       co_await fault;
-      if (doomed_.isInTransaction && random_.chance(1, 2)) co_await writer.endTransaction(false);
-      const uint64_t fate = random_.below(5);
-      co_await (fate == 0 ? erase() : fate == 1 ? restorePart() : restoreWhole(writer));
+      marks["kept-transaction"] += doomed_.isInTransaction;
+      if (doomed_.isInTransaction && random_.chance(1, 2)) {
+        co_await writer.endTransaction(false);
+        doomed_.isInTransaction = false;
+      }
+      co_await (fate == 0 ? erase(writer) : fate == 1 ? restorePart() : restoreWhole(writer));
       if (!fleet_.isSynced) co_await world.sleep(35s);  // a later power cut must not take this topic's records
     }
+    world.tell("the episode with running clients");
+    co_await runThroughRestores();
     for (const std::string& violation : {store_.violation, fleet_.metadata.violation})
       if (!violation.empty()) violated("{}", violation);
   }

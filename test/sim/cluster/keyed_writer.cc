@@ -12,22 +12,40 @@
 
 namespace mq::sim {
 
-Co<void> KeyedWriter::produce(std::string key, bool deletes, bool isTransactional) {
-  const std::string value = fmt::format("{:<200}", ++values_);
+wire::ProduceRequest KeyedWriter::requestFor(const std::string& key, std::optional<std::string> value,
+                                             bool isTransactional) {
   const record::BatchOptions ofTransaction{
       .producerId = ProducerId(producer_), .producerEpoch = epoch_, .baseSequence = sequence_, .isTransactional = true};
   record::BatchBuilder builder(isTransactional ? ofTransaction : record::BatchOptions());
   builder.add({.timestamp = shard_.wallNow(),
                .key = asBytes(key),
-               .value = deletes ? std::nullopt : std::optional(asBytes(value))});
+               .value = value ? std::optional(asBytes(*value)) : std::nullopt});
   record::Workspace workspace;
   const Buffer batch = builder.build(workspace);
   wire::ProduceRequest request{.acks = -1, .timeoutMs = 20'000};
   if (isTransactional) request.transactionalId = topic_;
-  request.topicData = {{.name = topic_, .partitionData = {{.index = 0, .records = wire::Blob(batch)}}}};
+  request.topicData = {{.name = topic_, .partitionData = {{.index = 0, .records = wire::Blob::copyOf(Bytes(batch))}}}};
+  return request;
+}
+
+Co<void> KeyedWriter::produce(std::string key, bool deletes, bool isTransactional) {
+  std::string tag = fmt::format("<{:x}#{}>", name_, ++values_);
+  const std::string value = fmt::format("{:<5}{:<195}", values_, tag);
+  const wire::ProduceRequest request = requestFor(key, deletes ? std::nullopt : std::optional(value), isTransactional);
   const auto reply = co_await insist(shard_, client_, request, 9);
   written_.push_back({reply.message.responses.at(0).partitionResponses.at(0).baseOffset, std::move(key),
-                      deletes ? std::nullopt : std::optional(value.substr(0, 5)), !isTransactional});
+                      deletes ? std::nullopt : std::optional(value.substr(0, 5)), !isTransactional, std::move(tag)});
+}
+
+Co<Error> KeyedWriter::offerInTransaction() {
+  const wire::ProduceRequest request = requestFor("offered", "value", true);
+  const auto ask = [&] {
+    return client_.call(request, 9).then([](Answer<wire::ProduceResponse>&& reply) {
+      const Error error = errorOf(reply.message);
+      return isPassing(error) ? std::nullopt : std::optional(error);
+    });
+  };
+  co_return co_await patiently<Error>(shard_, "Produce", ask);
 }
 
 Co<void> KeyedWriter::put(std::string key, bool deletes) { return produce(std::move(key), deletes, false); }
@@ -90,6 +108,13 @@ TwinTables::Values KeyedWriter::valuesFrom(int64_t start) const {
     if (record.value) values[record.key] = *record.value;
   }
   return values;
+}
+
+Tags KeyedWriter::tagsOf(int64_t first, int64_t end) const {
+  Tags tags;
+  for (const Written& record : written_)
+    if (record.offset >= first && record.offset < end) tags.insert(record.tag);
+  return tags;
 }
 
 }  // namespace mq::sim

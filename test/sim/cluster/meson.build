@@ -6,7 +6,7 @@ mq_sim_sources = files(
   'last_epoch.cc', 'main.cc', 'many_seeds.cc', 'old_age.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
   'safety_settings.cc', 'scarcity.cc', 'sim_store.cc', 'table.cc', 'tier_episodes.cc', 'tiering.cc', 'transactions.cc',
   'link_owners.cc', 'links.cc', 'restores.cc', 'twin_tables.cc', 'twins.cc', 'workload.cc', 'ledger.cc', 'recoveries.cc',
-  'hiding.cc', 'kept_topics.cc', 'keyed_writer.cc', 'removals.cc', 'racks.cc')
+  'hiding.cc', 'kept_topics.cc', 'keyed_writer.cc', 'remains.cc', 'removals.cc', 'racks.cc', 'running_clients.cc')
 # A run spends much of its time in the allocator. The other tests keep glibc's, in which Meson poisons freed memory.
 sim_allocator = get_option('b_sanitize') == 'none' ? cpp.find_library('mimalloc', required: false) : []
 mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_sources),
