@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/dynamic_config.h"
+#include "controller/elections.h"
 #include "replica/partitions.h"
 #include "runtime/ticks.h"
 
@@ -29,10 +30,13 @@ struct KeptBytes {
 
 // 0 for the copy that is given up last, and one less for each further one. All brokers rank the copies alike without
 // asking each other, so they give up those of different partitions.
-int64_t importanceOf(const metadata::Partition& deleted, NodeId self) {
+int64_t importanceOf(const metadata::Image& image, const metadata::Partition& deleted, NodeId self) {
   std::vector<NodeId> ranked = deleted.replicas;
   const std::vector<NodeId> complete = metadata::candidatesOf(deleted);
-  std::erase_if(ranked, [&](NodeId node) { return std::ranges::count(complete, node) == 0; });
+  std::erase_if(ranked, [&](NodeId node) {
+    const bool mayHaveLeft = node != self && controller::mayLead(image, node) != controller::MayLead::yes;
+    return mayHaveLeft || std::ranges::count(complete, node) == 0;
+  });
   if (const auto leader = std::ranges::find(ranked, deleted.leader); leader != ranked.end())
     std::rotate(ranked.begin(), leader, leader + 1);
   const auto own = std::ranges::find(ranked, self);
@@ -150,8 +154,8 @@ class KeptSpace {
       const auto topic = image->keptTopic(log.id.topic);
       const metadata::Partition* deleted = topic ? topic->topic->partition(log.id.partition) : nullptr;
       if (deleted != nullptr && !log.isLeaving && !log.isSpared && log.bytes > 0)
-        all.push_back({importanceOf(*deleted, node_.id), !topic->isShortLived(), topic->deleted, log.id, std::nullopt,
-                       log.disk, log.bytes});
+        all.push_back({importanceOf(*image, *deleted, node_.id), !topic->isShortLived(), topic->deleted, log.id,
+                       std::nullopt, log.disk, log.bytes});
     }
     std::set<DiskIndex> sharing;
     for (const storage::DiskStatus& other : node_.disks->status())
