@@ -148,8 +148,10 @@ void addLeftover(Remains& remains, const storage::Leftover& leftover, NodeId bro
 Reply answerRemains(Call& call) {
   admin::Context& context = call.context;
   const std::vector<ErasedReplica> replicas = co_await eraseOwnReplicas(call);
-  storage::ErasedTopic topic{
-      call.text("topic"), call.text("former_name"), {}, call.at("deleted_names").get<std::set<std::string>>()};
+  storage::ErasedTopic topic{call.text("topic"),
+                             call.at("former_names").get<std::set<std::string>>(),
+                             {},
+                             call.at("deleted_names").get<std::set<std::string>>()};
   Remains remains;
   for (const ErasedReplica& one : replicas) {
     if (one.below > Offset(0)) topic.ends[one.partition] = one.below;
@@ -234,9 +236,12 @@ std::vector<std::string> describeMixed(const std::string& topic, const std::vect
 
 Co<Result<void>> awaitErasure(Call& call, Erasure erasure) {
   const auto& [name, live, deletedNames] = erasure;
-  Json arguments = {{"offset", call.context.image().offset()},     {"topic", name},
-                    {"former_name", live ? live->formerName : ""}, {"deleted_names", deletedNames},
-                    {"topic_id", live ? live->id.toString() : ""}, {"ends", ErasedEnds()}};
+  Json arguments = {{"offset", call.context.image().offset()},
+                    {"topic", name},
+                    {"former_names", live ? live->formerNames : std::vector<std::string>()},
+                    {"deleted_names", deletedNames},
+                    {"topic_id", live ? live->id.toString() : ""},
+                    {"ends", ErasedEnds()}};
   std::set<NodeId> silent;
   Remains remains;
   remains.ending = co_await awaitRemovals(call, arguments, silent);

@@ -356,6 +356,8 @@ Change changeOfErasure(const metadata::Topic& topic, bool isWholeTopic) {
   change.summary = isWholeTopic ? fmt::format("the deleted topic {} with id {} was erased", topic.name, topic.id)
                                 : fmt::format("the deleted records of topic {} were erased", topic.name);
   change.note = "An erasure is final.";
+  if (isWholeTopic)  // a repeated erasure looks for these in quarantine/
+    for (const std::string& name : topic.formerNames) change.values.push_back({"former name", name, std::nullopt});
   return change;
 }
 

@@ -309,14 +309,16 @@ Plan<Result<void>> Planner::restoreKeptTopic(Now now, const RestoreKeptTopicRequ
   if (Result<void> complete = checkComplete(*plan); !complete && !request.acceptsLoss) return {complete, {}};
   if (now.space != Space::plenty) return {noSpace(), {}};
   metadata::KeptTopic restored = *now.image.keptTopic(request.id);
-  metadata::Topic topic{
-      .id = request.id,
-      .name = plan->name,
-      .partitions = {},
-      .created = restored.topic->created,
-      .restored = now.wall,
-      .formerName = plan->name != restored.topic->name ? restored.topic->name : restored.topic->formerName,
-      .idRefusedUntil = plan->idRefusedUntil > now.wall ? plan->idRefusedUntil : WallMs(0)};
+  metadata::Topic topic{.id = request.id,
+                        .name = plan->name,
+                        .partitions = {},
+                        .created = restored.topic->created,
+                        .restored = now.wall,
+                        .formerNames = restored.topic->formerNames,
+                        .idRefusedUntil = plan->idRefusedUntil > now.wall ? plan->idRefusedUntil : WallMs(0)};
+  if (const std::string& was = restored.topic->name;
+      was != topic.name && std::ranges::count(topic.formerNames, was) == 0)
+    topic.formerNames.push_back(was);
   for (const RestoredPartition& partition : plan->partitions)
     topic.partitions.push_back(std::make_shared<const metadata::Partition>(partition.state));
   restored.topic = std::make_shared<const metadata::Topic>(std::move(topic));

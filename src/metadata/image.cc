@@ -109,7 +109,7 @@ void listKept(Delta& delta, const Image& before, const Image& after, const std::
 
 void addRecordsOf(const Topic& topic, std::vector<Record>& records) {
   records.push_back(TopicRecord{topic.id, topic.name, topic.created.value(), topic.idRefusedUntil.value(),
-                                topic.restored.value(), topic.formerName});
+                                topic.restored.value(), topic.formerNames});
   for (size_t first = 0; first < topic.partitions.size(); first += kPartitionsPerRecord) {
     PartitionsRecord partitions;
     partitions.topicId = topic.id;
@@ -253,7 +253,7 @@ class Applier {
     topic->name = record.name;
     topic->created = WallMs(record.created);
     topic->restored = WallMs(record.restored);
-    topic->formerName = record.formerName;
+    topic->formerNames = record.formerNames;
     topic->idRefusedUntil = WallMs(record.idRefusedUntil);
     forgetKept(record.topicId);
     if (std::string name = metricName(record.name); name.find('_') != name.npos)

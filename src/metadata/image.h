@@ -66,11 +66,11 @@ using PartitionRef = std::shared_ptr<const Partition>;
 struct Topic {
   TopicId id;
   std::string name;
-  std::vector<PartitionRef> partitions;  // by index, without gaps
-  WallMs created{0};                     // 0: unknown
-  WallMs restored{0};                    // most recently; 0: never, or by 0.10.0
-  std::string formerName = {};           // if it was restored under another one
-  WallMs idRefusedUntil{0};              // until then, a client may still take its id for that of the former name
+  std::vector<PartitionRef> partitions;       // by index, without gaps
+  WallMs created{0};                          // 0: unknown
+  WallMs restored{0};                         // most recently; 0: never, or by 0.10.0
+  std::vector<std::string> formerNames = {};  // before it was restored under other ones
+  WallMs idRefusedUntil{0};                   // until then, a client may still take its id for that of the former name
 
   bool wasRestored() const { return !partitions.empty() && partitions.front()->restoredEpoch > LeaderEpoch(0); }
   int32_t partitionCount() const { return static_cast<int32_t>(partitions.size()); }

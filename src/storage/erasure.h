@@ -15,7 +15,8 @@ class Log;
 bool eraseBelow(Log& log, Offset below);
 
 struct ErasedTopic {
-  std::string name, formerName;        // of the live topic
+  std::string name;  // of the live topic
+  std::set<std::string> formerNames;
   std::map<int32_t, Offset> ends;      // it has deleted its records below these, by partition
   std::set<std::string> deletedNames;  // that the deleted topics have had
 };

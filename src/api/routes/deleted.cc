@@ -105,11 +105,21 @@ Reply getKeptCopies(Call& call) {
 
 // --- erasing
 
-// Tells a repeated erasure from a mistyped name.
-Co<bool> wasEverDeleted(Call& call, std::set<std::string> kinds) {
-  const EventQuery query{.kinds = {kinds.begin(), kinds.end()}, .topic = call.text("topic"), .limit = 1};
+// The names of the deleted topics that the events know under this one. They tell a repeated erasure from a mistyped
+// name.
+Co<std::set<std::string>> recordedNames(Call& call) {
+  const EventQuery query{.kinds = {"topic-deleted", "kept-erased"}, .topic = call.text("topic")};
   const FoundEvents found = co_await findEvents(call, query);
-  co_return !found.events.empty();
+  std::set<std::string> names;
+  for (const Event& event : found.events) {
+    if (event.kind == "topic-deleted" || !call.context.image().topic(call.text("topic")))
+      names.insert(call.text("topic"));
+    if (event.kind != "kept-erased") continue;
+    for (const auto& change : event.changes)
+      for (const auto& value : change.values)
+        if (change.topic == call.text("topic") && value.from) names.insert(*value.from);
+  }
+  co_return names;
 }
 
 Co<Result<void>> eraseHiddenRecords(Call& call, metadata::TopicRef topic) {
@@ -148,16 +158,19 @@ Reply deleteKept(Call& call) {
   if (!selected) co_return selected.failure();
   const metadata::ImageRef image = call.context.feed().image();
   const metadata::TopicRef live = selected->live;
+  std::set<std::string> deletedNames = co_await recordedNames(call);
   if (!live && selected->topics.empty()) {
     const auto id = Uuid::parse(call.has("id") ? call.text("id") : "");
-    const bool isKnown =
-        call.has("id") ? id && image->wasDeleted(*id) : co_await wasEverDeleted(call, {"topic-deleted", "kept-erased"});
-    if (!isKnown) co_return nothingIsKept(call);
+    if (call.has("id") ? !id || !image->wasDeleted(*id) : deletedNames.empty()) co_return nothingIsKept(call);
+    deletedNames.insert(call.text("topic"));
   }
   Json result = {{"items", Json::array()}, {"dry_run", call.isDryRun()}};
   std::vector<TopicId> ids;
   for (const Kept& kept : selected->topics) {
     ids.push_back(kept.id);
+    const std::vector<std::string>& former = image->keptTopic(kept.id)->topic->formerNames;
+    deletedNames.insert(former.begin(), former.end());
+    deletedNames.insert(kept.name);
     result["items"].push_back(keptRow(kept));
   }
   const int64_t windowMs = call.context.settings().restoreWindowMs;
@@ -168,11 +181,6 @@ Reply deleteKept(Call& call) {
   if (const auto warnings = copiesBeyondErasure(call, *selected); !warnings.empty()) result["warnings"] = warnings;
   if (call.isDryRun()) co_return std::move(result);
 
-  std::set<std::string> deletedNames;
-  for (const TopicId& id : ids) deletedNames.insert({call.text("topic"), image->keptTopic(id)->topic->formerName});
-  bool isRepeated = !live;
-  if (live && ids.empty()) isRepeated = co_await wasEverDeleted(call, {"topic-deleted"});
-  if (isRepeated) deletedNames.insert(call.text("topic"));
   Result<void> done;
   if (!ids.empty()) done = co_await admin::eraseDeletedTopics(call.context, call.principal, std::move(ids));
   // With a former retention, the records that the present one has yet to delete would be kept.

@@ -27,7 +27,7 @@ bool mayHaveErased(FileSystem& files, const std::string& path, const std::string
   if (!looksLikePartition(folder)) return false;
   const auto [name, partition] = partitionNamed(folder);
   if (topic.deletedNames.contains(name)) return !files.list(path).empty();
-  if ((name != topic.name && name != topic.formerName) || !topic.ends.contains(partition)) return false;
+  if ((name != topic.name && !topic.formerNames.contains(name)) || !topic.ends.contains(partition)) return false;
   const std::string end = fileName(topic.ends.at(partition), "");
   return std::ranges::any_of(files.list(path), [&](const DirectoryEntry& entry) {
     return entry.name.ends_with(kLogSuffix) && entry.name < end;
