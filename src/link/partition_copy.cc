@@ -580,7 +580,8 @@ PartitionStatus PartitionCopy::status() {
     status.detail = fmt::format("the source sends no records for the offsets [{}, {})", status.logEnd,
                                 status.sourceEnd.value_or(status.logEnd));
   }
-  if (problem_ == Problem::none && isFollowing() && knowsSourceStart_ && sourceStart_ < status.logStart) {
+  if (problem_ == Problem::none && isFollowing() && knowsSourceStart_ && !context_.partitions.trimsFullDisks() &&
+      sourceStart_ < status.logStart) {
     status.problem = Problem::sourceError;
     status.detail = lacksSourceRecords(name().topic, {sourceStart_, status.logStart});
   }

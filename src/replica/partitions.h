@@ -45,6 +45,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   KJ_DISALLOW_COPY(Partitions);
 
   Shard& shard() { return shard_; }
+  bool trimsFullDisks() const { return config_.settings().retentionDiskTrim; }
   uint32_t shardOf(const TopicIdPartition& id) const { return shardMap_.shardOf(id); }
 
   // Once, at any time before close(): until then nothing is followed or proposed. What `peers` points at outlives

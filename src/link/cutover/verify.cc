@@ -76,6 +76,10 @@ StepResult compareStarts(Cutover& cutover, OnDifference onDifference) {
     const std::optional<Offset> own = cutover.status.at(name).logStart;
     if (!own || *own <= start) continue;
     const std::string text = fmt::format("{}: {}.", name, lacksSourceRecords(name.topic, {start, *own}));
+    if (cutover.context.settings().retentionDiskTrim) {  // a new copy would be trimmed too
+      cutover.report.warnings.push_back(text);
+      continue;
+    }
     if (onDifference == OnDifference::fail) co_return Failure(kDifferent, text);
     if (std::string& difference = cutover.rows[name].difference; difference.empty()) difference = text;
   }
