@@ -215,6 +215,8 @@ class Groups final : public StateMachine {
   };
   // The topic that had this name is kept, or is back under another one.
   static bool mustMove(const metadata::Image& image, std::string_view name, const TopicId& topic);
+  void keepCommitted(const PendingOffsets::Place& place, const PendingOffsets::Offset& pending);
+  void weighKept(const std::string& id);
   bool applyKeptOffset(const struct OffsetKey& key, std::optional<Bytes> value);  // false: it is an ordinary offset
   // Returns whether the offsets leave the group now.
   bool keepOffsets(const std::string& id, const std::string& name, const CommittedOffsets::Topic& topic, const Now& now,

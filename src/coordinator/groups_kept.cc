@@ -45,10 +45,30 @@ bool Groups::applyKeptOffset(const OffsetKey& key, std::optional<Bytes> value) {
   } else {
     ++counters_.unknown;
   }
-  if (!kept.memory) kept.memory = settings_.memory->hold({ClientMemory::Table::groups, key.group});
-  kept.memory.resize(kept.offsets.bytes() + 2 * key.group.size());
-  if (kept.offsets.empty()) kept_.erase(key.group);
+  weighKept(key.group);
   return true;
+}
+
+void Groups::weighKept(const std::string& id) {
+  KeptOffsets& kept = kept_.at(id);
+  if (!kept.memory) kept.memory = settings_.memory->hold({ClientMemory::Table::groups, id});
+  kept.memory.resize(kept.offsets.bytes() + 2 * id.size());
+  if (kept.offsets.empty()) kept_.erase(id);
+}
+
+// A transaction can commit an offset after its topic was deleted, and after a namesake's has taken its place.
+void Groups::keepCommitted(const PendingOffsets::Place& place, const PendingOffsets::Offset& pending) {
+  const Group* group = find(place.group);
+  if (group == nullptr || pending.topicId.isZero()) return;
+  const std::string keptName = keptNameOf(pending.topicId);
+  const auto present = group->offsets.topics().find(place.topic);
+  const bool isDue = pending.isOvertaken
+                         ? present != group->offsets.topics().end() && !present->second.id.isZero() &&
+                               present->second.id != pending.topicId
+                         : kept_.contains(place.group) && kept_.at(place.group).offsets.topics().contains(keptName);
+  if (!isDue) return;
+  kept_[place.group].offsets.set(keptName, pending.topicId, place.partition, pending.offset);
+  weighKept(place.group);
 }
 
 void Groups::noteRestores(const metadata::Delta& delta) {

@@ -53,6 +53,7 @@ void Groups::applyPending(ProducerId producer, Bytes key, std::optional<Bytes> v
 
 void Groups::applyEnd(ProducerId producer, bool committed, Revision revision) {
   for (auto& [place, pending] : pending_.take(producer)) {
+    if (committed) keepCommitted(place, pending);
     if (committed && !pending.isOvertaken) {
       setOffset(place, pending.topicId, pending.offset, revision, pending.order);
       continue;
