@@ -82,6 +82,11 @@ class RoundPlanner : ReplicaLayout {
     if (input_.mode >= config::BalanceMode::repair) {
       repair();
       describeRepairs(lost);
+      if (input_.outage.empty() && runningOf(MoveGoal::repair) == returns_)
+        for (Partition& partition : chosen_) returnToRack(partition);
+      if (returns_ > 0)
+        note(MoveGoal::repair, fmt::format("{} to a rack that the partition has lost",
+                                           counted(returns_, "replica returns", "replicas return")));
     }
     if (input_.mode == config::BalanceMode::on) balance();
     for (const auto& [key, wait] : waits_) {
@@ -124,6 +129,9 @@ class RoundPlanner : ReplicaLayout {
     return (isOverdue(node) || hasBroker(state.lostDisks, node)) &&
            (state.leader < 0 || !hasBroker(state.inSync, node));
   }
+  bool isReturn(const State& state, int32_t from) const {
+    return hasBroker(state.substitutes, from) && !isLost(state, from);
+  }
   std::optional<int32_t> lostReplica(const State& state) const {
     const auto found = std::ranges::find_if(state.replicas, [&](int32_t node) { return isLost(state, node); });
     return found == state.replicas.end() ? std::nullopt : std::optional(*found);
@@ -150,7 +158,12 @@ class RoundPlanner : ReplicaLayout {
     plan_.running.push_back(moveOf(partition, goal, move));
     leavingBytes_[move.from] += partition.bytes;
     all_.add(stateOf(partition).leader, move.to, partition.bytes);
-    if (goal == MoveGoal::repair) repairs_.add(stateOf(partition).leader, move.to, partition.bytes);
+    if (goal != MoveGoal::repair) return;
+    // A real repair does not wait for a return.
+    if (isReturn(stateOf(partition), move.from))
+      ++returns_;
+    else
+      repairs_.add(stateOf(partition).leader, move.to, partition.bytes);
   }
   void begin(Partition& partition, MoveGoal goal, Replacement move) {
     replace(partition, move);
@@ -345,6 +358,33 @@ class RoundPlanner : ReplicaLayout {
     if (to) begin(partition, MoveGoal::repair, {from, *to});
   }
 
+  // No data is in danger, so it is as careful with its target as the goal `racks`.
+  void returnToRack(Partition& partition) {
+    const State& state = stateOf(partition);
+    if (state.substitutes.empty() || state.mode == config::BalanceMode::off || !isAtRest(partition)) return;
+    if (!std::ranges::is_permutation(state.replicas, state.inSync)) return;
+    for (const int32_t from : state.substitutes) {
+      Replicas others = partition.next;
+      std::erase(others, from);
+      const auto isBetter = [&](int32_t to) { return to != from && inRackOf(to, others) < inRackOf(from, others); };
+      const auto better =
+          std::ranges::find_if(open_, [&](int32_t to) { return isBetter(to) && !hasBroker(others, to); });
+      if (better == open_.end()) continue;
+      const auto choose = [&](const auto& accepts) {
+        return best(partition, others, lowMark(), [&](int32_t to) { return isBetter(to) && accepts(to); });
+      };
+      if (const std::optional<int32_t> to = freeTarget(partition, MoveGoal::racks, choose))
+        return begin(partition, MoveGoal::repair, {from, *to});
+      if (choose([&](int32_t to) { return mayReceive(partition, MoveGoal::racks, to); })) return;
+      if (choose([&](int32_t to) { return isKeptOffByGrowth(partition, to); }))
+        return noteGrowth(partition, MoveGoal::repair, *better);
+      return wait(MoveGoal::repair, partition,
+                  fmt::format("no broker of the rack that it has lost has room below {}%; add one, or free some space",
+                              lowMark()),
+                  true);
+    }
+  }
+
   bool isSettling(int32_t node) const {
     const RoundInput::Broker& broker = input_.brokers.at(node);
     return !broker.isDown && !broker.isSpared && !broker.isSettled;
@@ -364,16 +404,21 @@ class RoundPlanner : ReplicaLayout {
 
   // --- the other goals
 
+  bool isAtRest(const Partition& partition) const {
+    const State& state = stateOf(partition);
+    return !state.isMoving && partition.next == partition.present && state.leader >= 0 && state.whyHeld.empty() &&
+           !state.isCancelled && isMeasured(partition);
+  }
+
   bool mayMove(const Partition& partition, MoveGoal goal, int32_t from) const {
     const State& state = stateOf(partition);
-    if (state.mode != config::BalanceMode::on || state.isMoving || partition.next != partition.present) return false;
-    if (state.leader < 0 || state.replicas.size() < 2 || !state.whyHeld.empty() || state.isCancelled) return false;
+    if (state.mode != config::BalanceMode::on || state.replicas.size() < 2 || !isAtRest(partition)) return false;
     if (goal >= MoveGoal::racks && (!input_.brokers.contains(from) || input_.brokers.at(from).isSpared)) return false;
     // A follower with a full disk has fallen out of the ISR.
     const auto isSound = [&](int32_t node) {
       return hasBroker(state.inSync, node) || (node == from && goal == MoveGoal::disk);
     };
-    return std::ranges::all_of(state.replicas, isSound) && isMeasured(partition);
+    return std::ranges::all_of(state.replicas, isSound);
   }
 
   void balance() {
@@ -583,6 +628,7 @@ class RoundPlanner : ReplicaLayout {
   std::map<int32_t, int64_t> growth_;  // of each broker in a day, at least 0
   std::set<std::pair<MoveGoal, std::string>> growthNotes_;
   Traffic all_{incomingMax(input_)}, repairs_{incomingMax(input_)};
+  int64_t returns_ = 0;                      // the running moves of substitutes
   bool hasSkipped_ = false;                  // `spread` has passed over a partition whose leader is busy
   std::map<int32_t, int64_t> leavingBytes_;  // by broker
   std::map<std::pair<MoveGoal, std::string>, Wait> waits_;

@@ -1,7 +1,7 @@
 // One round of the balancer: which replicas the controller moves by itself, and what the others wait for. Pure.
 //
 // A move replaces one replica. The goals, the most urgent first:
-//   repair  the replicas of brokers and disks that are overdue; it may lose a rack
+//   repair  the replicas of brokers and disks that are overdue; it may lose a rack, and brings that back later
 //   disk    the largest replicas leave brokers above the high mark; one that is out of sync may lose its rack
 //   racks   replicas move into racks that their partitions lack
 //   spread  replicas move from heavy brokers to light ones
@@ -32,7 +32,8 @@ struct RoundInput {
     Replicas replicas;      // once its reassignment has ended
     Replicas leaving = {};  // that reassignment removes them
     Replicas inSync = {}, eligible = {};
-    Replicas lostDisks = {};  // their disks are overdue
+    Replicas substitutes = {};  // as in metadata::Partition
+    Replicas lostDisks = {};    // their disks are overdue
     int32_t leader = -1;
     size_t minInSync = 1;
     config::BalanceMode mode = config::BalanceMode::on;  // of its topic

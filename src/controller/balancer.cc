@@ -136,6 +136,7 @@ struct Balancer::Round {
                                     .leaving = numbersOf(stored.removing),
                                     .inSync = numbersOf(stored.isr),
                                     .eligible = numbersOf(stored.eligibleLeaders),
+                                    .substitutes = numbersOf(stored.substitutes),
                                     .leader = stored.leader.value(),
                                     .isMoving = !stored.adding.empty() || !stored.removing.empty()};
     for (const NodeId node : stored.removing) std::erase(partition.replicas, node.value());

@@ -49,6 +49,7 @@ void Elections::trimEligible(Partition& partition) {
     return node == partition.leader || (!has(partition.isr, node) && !has(partition.eligibleLeaders, node));
   });
   std::erase_if(partition.away, [&](NodeId node) { return !has(partition.replicas, node); });
+  std::erase_if(partition.substitutes, [&](NodeId node) { return !has(partition.replicas, node); });
   if (partition.leader == kNoNode) return;
   partition.absentDirectories.clear();
   std::erase_if(partition.diverged,

@@ -295,6 +295,17 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
   return plan;
 }
 
+// Whether the new replica of the controller's own move shares a rack, although its predecessor did not have to.
+static bool isSubstitute(const Image& image, const Partition& moving, NodeId added) {
+  const auto isRackMate = [&](NodeId other) {
+    const Broker *one = image.broker(added), *mate = image.broker(other);
+    return other != added && one != nullptr && mate != nullptr && one->rack && one->rack == mate->rack;
+  };
+  const auto stays = [&](NodeId other) { return !has(moving.removing, other) && isRackMate(other); };
+  const auto wasCrowdedAlike = [&](NodeId removed) { return isRackMate(removed) && !has(moving.substitutes, removed); };
+  return std::ranges::any_of(moving.replicas, stays) && std::ranges::none_of(moving.removing, wasCrowdedAlike);
+}
+
 Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const AlterReassignmentsRequest& request) const {
   Plan<AlterReassignmentsResponse> plan;
   config::BrokerSettings settings = effective(now.image).settings();
@@ -355,6 +366,11 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     next.adding = adding;
     next.removing = removing;
     next.moveGoal = adding.empty() ? metadata::MoveGoal::none : goal;
+    // An operator who only reorders the replicas, as to choose the leader, has not chosen their brokers.
+    if (goal == metadata::MoveGoal::none && (!adding.empty() || !removing.empty())) next.substitutes.clear();
+    if (goal != metadata::MoveGoal::none)
+      for (const NodeId node : added)
+        if (isSubstitute(now.image, next, node)) next.substitutes.push_back(node);
     Elections::setInSync(next, isr, rules);
     if (next.leader != kNoNode && !has(all, next.leader)) Elections::setLeader(next, kNoNode);
     Elections::elect(next, alive, rules);

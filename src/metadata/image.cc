@@ -37,6 +37,7 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->diverged = toNodes(from.diverged);
   partition->absentDirectories = decodeAbsentDirectories(from.absentDirectories);
   partition->away = toNodes(from.away);
+  partition->substitutes = toNodes(from.substitutes);
   partition->restoredEpoch = LeaderEpoch(from.restoredEpoch);
   partition->moveGoal =
       static_cast<MoveGoal>(std::clamp<int8_t>(from.moveGoal, 0, std::to_underlying(MoveGoal::spread)));
@@ -567,6 +568,7 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.adding = toNumbers(from.adding);
   record.moveGoal = static_cast<int8_t>(from.moveGoal);
   record.removing = toNumbers(from.removing);
+  record.substitutes = toNumbers(from.substitutes);
   record.unverified = toNumbers(from.unverified.stored());
   record.diverged = toNumbers(from.diverged);
   record.absentDirectories = encodeAbsentDirectories(from.absentDirectories);

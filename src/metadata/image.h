@@ -55,6 +55,8 @@ struct Partition {
   LeaderEpoch restoredEpoch{0};           // the first one after the topic's last restore; 0: it was never deleted
   std::vector<CutHidden> cutHidden = {};  // oldest first
   MoveGoal moveGoal = MoveGoal::none;     // of the reassignment under way
+  // Replicas that the controller has put into a rack that the partition had already. It moves them out again.
+  std::vector<NodeId> substitutes = {};
 
   bool isAway(NodeId node) const { return std::find(away.begin(), away.end(), node) != away.end(); }
   // Those that are being added do not count: a reassignment changes it only when all its replicas are in sync.

@@ -41,6 +41,7 @@ std::string printPartition(const Partition& p) {
   if (!p.adding.empty()) text += " adding=" + numbers(p.adding);
   if (!p.removing.empty()) text += " removing=" + numbers(p.removing);
   if (p.moveGoal != MoveGoal::none) text += fmt::format(" moveGoal={}", nameOf(p.moveGoal));
+  if (!p.substitutes.empty()) text += " substitutes=" + numbers(p.substitutes);
   if (p.restoredEpoch > LeaderEpoch(0)) text += fmt::format(" restoredEpoch={}", p.restoredEpoch);
   return text;
 }
