@@ -32,6 +32,7 @@ inline void showSafetySettings(std::vector<config::Entry>& entries, const config
   }
   showEnforcedValue(entries, "min.insync.replicas",
                     enforced.minInSyncReplicas > 0 ? std::to_string(enforced.minInSyncReplicas) : automatic);
+  showEnforcedValue(entries, "balance.mode", std::string(config::nameOf(enforced.balanceMode)));
   showEnforcedValue(entries, "durability", std::string(config::nameOf(enforced.durability)));
   showEnforcedValue(entries, "unclean.leader.election.enable", enforced.uncleanLeaderElection ? "true" : "false");
 }

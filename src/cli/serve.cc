@@ -194,11 +194,10 @@ std::optional<std::string> configPath(const Arguments& arguments) {
 
 void nameControllerSettings(const config::BrokerConfig& config, std::vector<std::string>& notices) {
   if (config.settings().roles.controller) return;
-  for (const char* name :
-       {"auto.leader.rebalance.enable", "leader.imbalance.check.interval.seconds", "leader.hot.bytes.per.second",
-        "max.partitions", "broker.session.timeout.ms", "balance.mode", "balance.repair.after.ms"})
-    if (config.isSet(name))
-      notices.push_back(fmt::format("{} takes effect only on controllers; make sure that they have it", name));
+  for (const config::Section& section : config::brokerTable())
+    for (const config::Setting& row : section.rows)
+      if (row.ofController && config.isSet(row.name))
+        notices.push_back(fmt::format("{} takes effect only on controllers; make sure that they have it", row.name));
   for (const char* name : {"num.partitions", "default.replication.factor"})
     if (config.isSet(name))
       notices.push_back(

@@ -221,6 +221,7 @@ constexpr Setting kTopics[] = {
     {.name = "max.partitions",
      .field = &kField<&B::partitionsMax>,
      .min = 1,
+     .ofController = true,
      .doc = "Maximum number of replicas on this broker. Requests that would create more are refused, which protects "
             "the broker's memory."},
 };
@@ -242,6 +243,7 @@ constexpr Setting kLog[] = {
      .min = 0,
      .change = Change::live,
      .deletes = Deletes::withAnyPolicy,
+     .ofController = true,
      .doc = "How long deleted topics and records are kept for a restore. 0 keeps nothing, and erases what is "
             "kept. Give all nodes the same value, because that of the active controller applies."},
     {.name = "log.restore.disk.percent",
@@ -254,6 +256,7 @@ constexpr Setting kLog[] = {
     {.name = "log.restore.exclude",
      .field = &kField<&B::restoreExclude>,
      .change = Change::live,
+     .ofController = true,
      .doc = "Topics whose deletions are not kept. In a name, * matches any text."},
     {.name = "log.flush.offset.checkpoint.interval.ms",
      .field = &kField<&B::durableMarkMs>,
@@ -602,6 +605,7 @@ constexpr Setting kCluster[] = {
      .field = &kField<&B::brokerSessionTimeoutMs>,
      .min = 200,
      .max = 3600000,
+     .ofController = true,
      .sim = {1000, 9000},
      .doc =
          "The controller fences a broker that sends no heartbeat for this long and moves its leaderships. A broker "
@@ -627,11 +631,13 @@ constexpr Setting kCluster[] = {
             "maintenance. It can only be set for one broker while the cluster runs (mq broker drain)."},
     {.name = "auto.leader.rebalance.enable",
      .field = &kField<&B::leaderRebalance>,
+     .ofController = true,
      .doc = "Whether leadership returns to the preferred replica, the first in the partition's replica list, once that "
             "replica is in sync."},
     {.name = "leader.imbalance.check.interval.seconds",
      .field = &kField<&B::leaderImbalanceCheckSeconds>,
      .min = 1,
+     .ofController = true,
      .sim = {1, 60},
      .doc = "Interval at which the controller moves leaderships away from hot brokers. If you set it, preferred "
             "replicas also get their leaderships back only at this interval. Otherwise they do once they have been in "
@@ -640,6 +646,7 @@ constexpr Setting kCluster[] = {
      .field = &kField<&B::leaderHotBytesPerSecond>,
      .min = 1,
      .change = Change::live,
+     .ofController = true,
      .doc = "A broker is hot if client traffic on the partitions that it leads exceeds both this rate and 1.5 times "
             "the average of all brokers. Balancing then moves its busiest leaderships to other replicas."},
     {.name = "balance.repair.after.ms",
@@ -647,6 +654,7 @@ constexpr Setting kCluster[] = {
      .min = 1000,
      .max = 31536000000,
      .change = Change::live,
+     .ofController = true,
      .doc =
          "How long a broker is down before the controller replaces its replicas; a drained broker gets 48 times as "
          "long. A shorter time also shortens the other waits of balance.mode. The active controller's value applies."},
@@ -655,6 +663,7 @@ constexpr Setting kCluster[] = {
      .min = 20,
      .max = 100,
      .change = Change::live,
+     .ofController = true,
      .doc = "Replicas move off a broker whose logs take more than this share of the space that they can use. A repair "
             "fills a broker up to this share, and other moves up to 10 points less."},
     {.name = "balance.bytes.per.second",

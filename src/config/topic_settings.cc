@@ -114,7 +114,7 @@ constexpr Setting kReplicas[] = {
      .doc =
          "Which replicas the controller moves by itself. repair: only those of brokers and disks that stay down. on: "
          "it also relieves full disks, restores the spread over racks, and fills new brokers. off: none, and it "
-         "cancels its moves. The stricter one of a topic's and the active controller's value applies."},
+         "cancels its moves. The strictest one of a topic's and all nodes' values applies."},
     {.name = "min.insync.replicas",
      .broker = "min.insync.replicas",
      .field = &kField<&T::minInSyncReplicas>,

@@ -2,9 +2,12 @@
 
 #include <ranges>
 
+#include <fmt/ranges.h>
+
 #include "base/wording.h"
 #include "controller/elections.h"
 #include "controller/placement.h"
+#include "controller/safety_settings.h"
 
 namespace mq::controller {
 namespace {
@@ -183,7 +186,7 @@ void Balancer::observe() {
 
 config::BalanceMode Balancer::modeOf(const metadata::Image& image, const config::BrokerSettings& settings) const {
   const bool isSupported = image.level(metadata::kClusterVersion) >= metadata::kClusterVersionBalance;
-  return isSupported ? settings.topicDefaults.balanceMode : config::BalanceMode::off;
+  return isSupported ? enforcedTopicDefaults(settings.topicDefaults, image).balanceMode : config::BalanceMode::off;
 }
 
 // A change of these begins a round at once.
@@ -285,6 +288,9 @@ Co<void> Balancer::runRound(Office& office, Term& term) {
 BalanceStatus Balancer::statusOf(const Round& round) const {
   BalanceStatus status{std::string(config::nameOf(round.input.mode)), round.plan.notes, round.plan.running};
   if (!round.refusal.empty()) status.notes.push_back({.text = round.refusal, .isBlocked = true});
+  if (const auto nodes = stricterBalanceModes(*round.image, round.settings.topicDefaults.balanceMode); !nodes.empty())
+    status.notes.push_back({.text = fmt::format("the strictest balance.mode applies; see the settings of node {}",
+                                                fmt::join(nodes, ", "))});
   std::erase_if(status.moves, [&](const BalanceStatus::Move& move) {
     const metadata::TopicRef topic = committed_->topic(move.partition.topic);
     const metadata::Partition* partition = topic ? topic->partition(move.partition.partition) : nullptr;

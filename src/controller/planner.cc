@@ -572,16 +572,18 @@ Result<void> checkConfigs(const config::BrokerConfig& broker, const ConfigResour
   }
 }
 
-// Only the active controller reads these, so a value for one broker would be shown and ignored. One that an earlier
-// release has stored may stay, or be removed.
+// The active controller's value of these applies, so a value for one broker would be shown and ignored. One that an
+// earlier release has stored may stay, or be removed.
 Result<void> checkControllerSettings(const ConfigResource& resource, const config::Overrides& present,
                                      const config::Overrides& next) {
   if (resource.type != ResourceType::broker || resource.name.empty()) return {};
-  for (const char* name : {"balance.mode", "balance.repair.after.ms"})
-    if (next.contains(name) && (!present.contains(name) || present.at(name) != next.at(name)))
+  for (const auto& [name, value] : next) {
+    const config::Setting* row = config::find(config::brokerTable(), name);
+    if (row != nullptr && row->ofController && (!present.contains(name) || present.at(name) != value))
       return failure(Error::invalidConfig,
-                     "{} cannot be set for one broker, because only the controller reads it. Set it for all brokers.",
+                     "{} cannot be set for one broker, because the controller's value applies. Set it for all brokers.",
                      name);
+  }
   return {};
 }
 
@@ -734,7 +736,8 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
     }
     // Until this level, no replica has moved by itself. So an upgraded cluster only repairs, unless it is told more.
     if (wish.name == metadata::kClusterVersion && wish.level >= metadata::kClusterVersionBalance &&
-        now.image.level(wish.name) < metadata::kClusterVersionBalance && !effective(now.image).isSet("balance.mode"))
+        now.image.level(wish.name) < metadata::kClusterVersionBalance && !effective(now.image).isSet("balance.mode") &&
+        enforcedTopicDefaults({}, now.image).balanceMode == config::BalanceMode::on)
       plan.records.push_back(configRecord({ResourceType::broker, ""}, "balance.mode", "repair"));
     plan.records.push_back(metadata::FeatureRecord{wish.name, wish.level, {}});
   }

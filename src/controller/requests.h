@@ -183,6 +183,7 @@ struct SafetySettings {
   int32_t minInSyncReplicas = 0;  // 0: by the number of replicas
   bool isSynced = true;           // durability=fsync
   bool isUncleanAllowed = false;
+  bool isBalanceOff = false, isRepairOnly = false;  // balance.mode; 0.10.0 does not tell it
   friend bool operator==(const SafetySettings&, const SafetySettings&) = default;
 };
 // What a node was started with. It is a request too: the node asks the controller to record it.

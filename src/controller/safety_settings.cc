@@ -17,6 +17,7 @@ std::map<NodeId, SafetySettings> safetyByNode(const metadata::Image& image) {
   for (NodeId node : nodesWithRecordedSettings(image)) {
     const metadata::ConfigResource file = nodeFileOf(node);
     metadata::Configs values = *image.configs(file);
+    values.try_emplace("balance.mode", "on");
     for (const std::string& broker : {std::string(), file.name}) {
       const metadata::ConfigsRef dynamic = image.configs({metadata::ResourceType::broker, broker});
       for (auto& [name, value] : values)
@@ -33,6 +34,8 @@ SafetySettings safestOf(const std::map<NodeId, SafetySettings>& nodes) {
     safest.minInSyncReplicas = std::ranges::max(safest.minInSyncReplicas, safety.minInSyncReplicas, {}, strictnessOf);
     safest.isSynced = safest.isSynced || safety.isSynced;
     safest.isUncleanAllowed = safest.isUncleanAllowed && safety.isUncleanAllowed;
+    safest.isBalanceOff |= safety.isBalanceOff;
+    safest.isRepairOnly |= safety.isRepairOnly;
   }
   return safest;
 }
@@ -41,12 +44,19 @@ config::Durability durabilityOf(const SafetySettings& safety) {
   return safety.isSynced ? config::Durability::fsync : config::Durability::pageCache;
 }
 
+config::BalanceMode balanceModeOf(const SafetySettings& safety) {
+  using enum config::BalanceMode;
+  return safety.isBalanceOff ? off : safety.isRepairOnly ? repair : on;
+}
+
 }  // namespace
 
 SafetySettings safetyOf(const config::TopicSettings& defaults) {
   return {.minInSyncReplicas = defaults.minInSyncReplicas,
           .isSynced = defaults.durability == config::Durability::fsync,
-          .isUncleanAllowed = defaults.uncleanLeaderElection};
+          .isUncleanAllowed = defaults.uncleanLeaderElection,
+          .isBalanceOff = defaults.balanceMode == config::BalanceMode::off,
+          .isRepairOnly = defaults.balanceMode == config::BalanceMode::repair};
 }
 
 config::TopicSettings enforcedTopicDefaults(const config::TopicSettings& own, const metadata::Image& image) {
@@ -57,6 +67,7 @@ config::TopicSettings enforcedTopicDefaults(const config::TopicSettings& own, co
   enforced.minInSyncReplicas = safest.minInSyncReplicas;
   enforced.durability = durabilityOf(safest);
   enforced.uncleanLeaderElection = safest.isUncleanAllowed;
+  enforced.balanceMode = std::min(own.balanceMode, balanceModeOf(safest));
   return enforced;
 }
 
@@ -72,6 +83,7 @@ std::vector<std::string> safetyDisagreements(const metadata::Image& image) {
   if (nodes.empty()) return lines;
   auto shown = [](const std::string& value) { return value == "0" ? "the default" : value; };
   for (const auto& [name, enforced] : configsOf(safestOf(nodes))) {
+    if (name == "balance.mode") continue;  // that is no fault; see stricterBalanceModes()
     std::map<std::string, std::vector<NodeId>> byValue;
     for (const auto& [node, safety] : nodes) byValue[configsOf(safety).at(name)].push_back(node);
     if (byValue.size() == 1) continue;
@@ -86,14 +98,25 @@ std::vector<std::string> safetyDisagreements(const metadata::Image& image) {
   return lines;
 }
 
+std::vector<NodeId> stricterBalanceModes(const metadata::Image& image, config::BalanceMode than) {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, safety] : safetyByNode(image))
+    if (balanceModeOf(safety) < than) nodes.push_back(node);
+  return nodes;
+}
+
 metadata::ConfigResource nodeFileOf(NodeId node) {
   return {metadata::ResourceType::nodeFile, fmt::to_string(node.value())};
 }
 
 metadata::Configs configsOf(const SafetySettings& safety) {
-  return {{"durability", std::string(config::nameOf(durabilityOf(safety)))},
-          {"min.insync.replicas", fmt::to_string(safety.minInSyncReplicas)},
-          {"unclean.leader.election.enable", fmt::to_string(safety.isUncleanAllowed)}};
+  metadata::Configs configs = {{"durability", std::string(config::nameOf(durabilityOf(safety)))},
+                               {"min.insync.replicas", fmt::to_string(safety.minInSyncReplicas)},
+                               {"unclean.leader.election.enable", fmt::to_string(safety.isUncleanAllowed)}};
+  // Without the default, which a controller of 0.10.0 would not store.
+  if (const auto mode = balanceModeOf(safety); mode != config::BalanceMode::on)
+    configs["balance.mode"] = config::nameOf(mode);
+  return configs;
 }
 
 std::vector<NodeId> nodesWithRecordedSettings(const metadata::Image& image) {

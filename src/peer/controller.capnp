@@ -306,6 +306,8 @@ struct NodeSettings {
   minInSyncReplicas @1 :Int32;
   isSynced @2 :Bool;
   isUncleanAllowed @3 :Bool;
+  isBalanceOff @4 :Bool;
+  isRepairOnly @5 :Bool;
 }
 struct BrokerState {
   isFenced @0 :Bool;

@@ -125,7 +125,7 @@ MQ_MEMBERS(UnregisterBrokerRequest, id)
 void members(Fields& field, NodeSettings& settings) {
   field("node", settings.node, {.min = -1});
   field("minInSyncReplicas", settings.safety.minInSyncReplicas, {.min = 0});
-  MQ_FIELDS(settings.safety, isSynced, isUncleanAllowed);
+  MQ_FIELDS(settings.safety, isSynced, isUncleanAllowed, isBalanceOff, isRepairOnly);
 }
 
 MQ_MEMBERS(ReplicaLog, id, leaderEpoch, lastEpoch, lastEpochStart, start, highWatermark, end)
