@@ -146,9 +146,10 @@ Result<void> checkReplicas(const Placement& placement, const std::vector<NodeId>
 // A release that lacks these settings would refuse every later change of the resource's settings.
 void unsetLevelSixSettings(const Image& image, std::vector<Record>& records) {
   for (const auto& [resource, configs] : image.allConfigs()) {
-    if (resource.type != ResourceType::broker && resource.type != ResourceType::topic) continue;
+    const bool isBounds = resource.type == ResourceType::bounds;
+    if (resource.type != ResourceType::broker && resource.type != ResourceType::topic && !isBounds) continue;
     for (const auto& [name, value] : *configs)
-      if (name.starts_with("log.restore.") || name.starts_with("balance."))
+      if (isBounds || name.starts_with("log.restore.") || name.starts_with("balance."))
         records.push_back(configRecord(resource, name, std::nullopt));
   }
 }
@@ -202,7 +203,7 @@ class TopicMaker {
     config::canonicalize(config::topicTable(), created.configs);
     Result<TopicShape> shape = shapeWithinLimits(topic, created.configs);
     if (!shape) return shape.failure();
-    created.configs = shape->configs;
+    const config::Overrides declared = std::exchange(created.configs, shape->configs);
     if (auto ok = checkCompacted(topic.name, created.configs); !ok) return ok.failure();
     if (auto ok = checkTierSettings(now_.image, settings_, topic.name, created.configs); !ok) return ok.failure();
 
@@ -215,8 +216,10 @@ class TopicMaker {
     const bool isTimed = now_.image.level(metadata::kClusterVersion) >= metadata::kClusterVersionRestore;
     item.push_back(TopicRecord{created.id, topic.name, isTimed ? now_.wall.value() : 0});
     item.push_back(partitionsRecord(now_.image, created.id, 0, *placed));
-    for (auto& [name, value] : created.configs)
+    for (auto& [name, value] : created.configs) {
       item.push_back(configRecord({ResourceType::topic, topic.name}, name, value));
+      if (!declared.contains(name)) item.push_back(configRecord(boundsOf(created.id), name, value));
+    }
     if (auto ok = records_.add(std::move(item), true); !ok) return ok.failure();
     made_[metadata::metricName(topic.name)] = topic.name;
     limits_.addPartitions(topic.name, created.partitions);
@@ -612,6 +615,25 @@ Result<config::Overrides> withinLimits(TopicLimits& limits, bool isReplacement, 
   return next;
 }
 
+// `declared`: the result of the request, before withinLimits() has added to it.
+metadata::Configs boundsAfter(metadata::Configs bounds, const AlterConfigsRequest::Resource& asked,
+                              const config::Overrides& declared, const config::Overrides& next) {
+  for (const auto& change : asked.changes) bounds.erase(change.name);
+  std::erase_if(bounds,
+                [&](const auto& bound) { return !next.contains(bound.first) || next.at(bound.first) != bound.second; });
+  for (const auto& [name, value] : next)
+    if (!declared.contains(name)) bounds[name] = value;
+  return bounds;
+}
+
+void addDifference(std::vector<Record>& records, const ConfigResource& resource, const metadata::Configs& present,
+                   const metadata::Configs& next) {
+  for (const auto& [name, value] : present)
+    if (!next.contains(name)) records.push_back(configRecord(resource, name, std::nullopt));
+  for (const auto& [name, value] : next)
+    if (!present.contains(name) || present.at(name) != value) records.push_back(configRecord(resource, name, value));
+}
+
 }  // namespace
 
 Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequest& request) const {
@@ -653,7 +675,7 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
                            next);
       return next;
     };
-    auto store = [&](const config::Overrides& next) -> Result<void> {
+    auto store = [&](const config::Overrides& declared, const config::Overrides& next) -> Result<void> {
       if (auto ok = checkControllerSettings(resource, present, next); !ok) return ok;
       std::vector<Record> item;
       if (resource.type == ResourceType::topic) {
@@ -661,19 +683,20 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
         if (auto ok = checkTierSettings(now.image, config.settings(), resource.name, next); !ok) return ok;
         item = tierRecordsForSettings(now.image, resource.name, next);
       }
-      for (auto& [name, value] : present)
-        if (!next.contains(name)) item.push_back(configRecord(resource, name, std::nullopt));
-      for (auto& [name, value] : next) {
-        auto was = present.find(name);
-        if (was == present.end() || was->second != value) item.push_back(configRecord(resource, name, value));
+      addDifference(item, resource, present, next);
+      if (resource.type == ResourceType::topic) {
+        const ConfigResource bounds = boundsOf(now.image.topic(resource.name)->id);
+        addDifference(item, bounds, *now.image.configs(bounds),
+                      boundsAfter(*now.image.configs(bounds), asked, declared, next));
       }
       return records.add(std::move(item), false);
     };
-    auto next = alter();
+    const auto declared = alter();
+    auto next = declared;
     if (next && resource.type == ResourceType::topic)
       next = withinLimits(limits, request.replaceAll, shapeOf(now.image, *now.image.topic(resource.name)),
                           std::move(*next));
-    plan.response.resources.push_back({resource, next ? store(*next) : Result<void>(next.failure())});
+    plan.response.resources.push_back({resource, next ? store(*declared, *next) : Result<void>(next.failure())});
   }
   if (!request.validateOnly) plan.records = withConsequences(now, std::move(records).take());
   addFormerRetentions(now, plan.records);

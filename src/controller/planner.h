@@ -85,7 +85,8 @@ class Planner {
 
   // planner_settings.cc: the nodes' safety settings (safety_settings.h).
   Plan<Result<void>> recordSettings(Now now, const NodeSettings& settings) const;
-  Plan<std::monostate> forgetSettings(Now now) const;  // of nodes that have left the cluster
+  Plan<std::monostate> forgetSettings(
+      Now now) const;  // of nodes that have left the cluster, and of topics that are gone
   // The first entry of a controller raises cluster.version to its minimum, and makes the partitions obey that level.
   std::vector<metadata::Record> takeOffice(const metadata::Image& image) const;
 

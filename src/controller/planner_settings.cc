@@ -9,6 +9,8 @@
 namespace mq::controller {
 namespace {
 
+constexpr size_t kForgottenPerEntry = 2000;
+
 // Appends the records that make the stored values of `node` equal to `next`.
 void storeNodeFile(std::vector<metadata::Record>& records, const metadata::Image& image, NodeId node,
                    const metadata::Configs& next) {
@@ -58,6 +60,16 @@ Plan<std::monostate> Planner::forgetSettings(Now now) const {
   std::vector<metadata::Record> records;
   for (NodeId node : nodesWithRecordedSettings(now.image))
     if (!isInCluster(now.image, node)) storeNodeFile(records, now.image, node, {});
+  const auto& all = now.image.allConfigs();
+  for (auto at = all.lowerBound(metadata::ConfigResource{metadata::ResourceType::bounds, ""});
+       at != all.end() && at->first.type == metadata::ResourceType::bounds && records.size() < kForgottenPerEntry;
+       ++at) {
+    const TopicId id = Uuid::parse(at->first.name).value_or(TopicId());
+    if (now.image.topic(id) || now.image.keptTopic(id)) continue;
+    for (const auto& [name, value] : *at->second)
+      records.emplace_back(
+          metadata::ConfigRecord{std::to_underlying(at->first.type), at->first.name, name, std::nullopt, {}});
+  }
   return {{}, withConsequences(now, std::move(records))};
 }
 

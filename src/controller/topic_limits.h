@@ -25,8 +25,13 @@ inline constexpr char kLimitPartitions[] = "partitions", kLimitReplicas[] = "rep
                       kLimitTotal[] = "total_partitions";
 inline constexpr std::string_view kLimitCounts[] = {kLimitPartitions, kLimitReplicas, kLimitTotal};
 
-// DescribeConfigs shows a bound of TopicLimits::storedBounds() as a synonym of this name.
+// DescribeConfigs shows a setting that a limit has given a topic as a synonym of this name, and with a broker's source.
+// So tools that declare topics see no drift.
 inline constexpr char kLimitSynonym[] = "limit";
+// It has a copy of those settings. One counts while the topic's value is the same.
+inline metadata::ConfigResource boundsOf(const TopicId& topic) {
+  return {metadata::ResourceType::bounds, topic.toString()};
+}
 
 struct LimitRule {
   std::string key;

@@ -23,6 +23,7 @@ std::string_view nameOf(ResourceType type) {
     case ResourceType::clientMetrics: return "client-metrics";
     case ResourceType::group: return "group";
     case ResourceType::limit: return "limit";
+    case ResourceType::bounds: return "bounds";
     case ResourceType::nodeFile: return "node-file";
     case ResourceType::lostVote: return "lost-vote";
     case ResourceType::unsynced: return "unsynced";

@@ -111,8 +111,7 @@ class ApplyPlanner {
       if (!hasSetting(topic, key, setting.value)) change.settings[key] = canonicalSetting(key, setting.value);
     Drift drift{{Action::keep, "topic", name, wanted.origin}, "settings=" + name};
     for (const auto& [key, value] : topic.settings) {
-      if (wanted.settings.contains(key) || topic.bounds.contains(key) || config::isTransient(config::topicTable(), key))
-        continue;
+      if (wanted.settings.contains(key) || config::isTransient(config::topicTable(), key)) continue;
       if (matchesAny(options_.prune.settings, name))
         change.settings[key] = std::nullopt;
       else if (wanted.isWhole)

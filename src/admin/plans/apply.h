@@ -50,9 +50,8 @@ struct Declarations {
 struct ClusterContents {
   struct Topic {
     int32_t partitions = 0, replicas = 0;
-    config::Overrides settings = {};    // set on the topic itself
-    SettingsBefore guarded = {};        // the guardedSettings(), wherever they are set
-    std::set<std::string> bounds = {};  // the settings that a limit keeps in place of their defaults
+    config::Overrides settings = {};  // set on the topic itself
+    SettingsBefore guarded = {};      // the guardedSettings(), wherever they are set
   };
   struct User {
     std::map<int8_t, int32_t> iterations;  // by mechanism

@@ -88,11 +88,9 @@ void takeTopicSettings(const wire::DescribeConfigsResponse::DescribeConfigsResul
     const auto source = static_cast<config::Source>(entry.configSource);
     if (source == config::Source::dynamicTopic) {
       topic.settings[entry.name] = *entry.value;
-      if (std::ranges::any_of(entry.synonyms,
-                              [](const auto& layer) { return layer.name == controller::kLimitSynonym; }))
-        topic.bounds.insert(entry.name);
       continue;
     }
+    if (!entry.synonyms.empty() && entry.synonyms.front().name == controller::kLimitSynonym) continue;
     if (source != config::Source::defaultValue || isSetInAnotherUnit(entry.name, *entry.value))
       read.brokerDefaults[entry.name] = *entry.value;
   }
