@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <tuple>
 
+#include <fmt/ranges.h>
+
 #include "base/check.h"
+#include "controller/cut_off_brokers.h"
 #include "controller/live_majority.h"
 #include "controller/quorum.h"
 #include "controller/receipts.h"
@@ -89,6 +92,7 @@ void ActiveController::beginLeading(int64_t term) {
   tasks_.add(watch(term));
   if (peers_) tasks_.add(moveLeaders(term));
   if (peers_) tasks_.add(moveReplicas(term));
+  if (peers_) tasks_.add(relieveCutOffLeaders(term));
   local_.wake();
 }
 
@@ -301,6 +305,29 @@ Co<void> ActiveController::watch(int64_t term) {
     const Instant due = shard_.now() + kWatchEvery;
     co_await shard_.after(kWatchEvery);
     sessions_.excuse(shard_.now() - due, shard_.now());
+  }
+}
+
+// A broker must look cut off at two checks in a row, because a restart looks the same for a while.
+Co<void> ActiveController::relieveCutOffLeaders(int64_t term) {
+  std::set<NodeId> suspects;
+  for (int64_t checkedAt = -1;;) {
+    co_await shard_.after(std::clamp<Duration>(settings_.replicaLagMaxMs / 3 * 1ms, 1s, 10s));
+    if (leadsIn_ != term || local_.isStopping()) co_return;
+    if (!isLeading_ || (std::exchange(checkedAt, decided_->offset()) == decided_->offset() && suspects.empty()))
+      continue;
+    std::set<NodeId> lasting = std::exchange(suspects, cutOffBrokers(*decided_));
+    std::erase_if(lasting, [&](NodeId node) { return !suspects.contains(node); });
+    if (lasting.empty()) continue;
+    std::ignore = co_await decide([&](Now now) -> Plan<std::monostate> {
+      if (now.space == Space::none) return {};
+      auto records = withoutCutOffLeaders(now, Elections(now.image, planner_.effective(now.image).settings()), lasting);
+      if (!records.empty())
+        shard_.log().warning("leader-cut-off",
+                             "broker {} is in sync with no other broker, so eligible replicas take over its partitions",
+                             fmt::join(lasting, ", "));
+      return {{}, std::move(records)};
+    });
   }
 }
 

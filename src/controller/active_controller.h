@@ -61,6 +61,7 @@ class ActiveController final : private Members::Office {
   void beginLeading(int64_t term);
   void takeOffice(Space space);
   Co<void> watch(int64_t term);
+  Co<void> relieveCutOffLeaders(int64_t term);
   Co<void> expire();
   Co<void> moveLeaders(int64_t term);
   Co<void> moveReplicas(int64_t term);

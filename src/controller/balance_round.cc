@@ -650,7 +650,8 @@ bool mayRefuseWrites(const RoundInput::Partition& partition, const Sizes& sizes)
 RoundPlan planRound(const RoundInput& input) {
   Racks targets, others;
   for (const auto& [id, broker] : input.brokers) {
-    const bool isTarget = !broker.isDown && !broker.isSpared && broker.isSettled && input.sizes.brokers.contains(id);
+    const bool isTarget =
+        !broker.isDown && !broker.isSpared && broker.isSettled && !broker.isCutOff && input.sizes.brokers.contains(id);
     (isTarget ? targets : others)[id] = broker.rack;
   }
   Assignment assigned;

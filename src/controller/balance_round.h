@@ -26,6 +26,7 @@ struct RoundInput {
     bool isSpared = false;          // drained or cordoned
     bool isSettled = true;          // it has been up for long enough to get replicas
     bool isGivenUp = false;         // it has been down for too long to wait for the moves to it
+    bool isCutOff = false;          // see cut_off_brokers.h
     bool isOverdue() const { return isDown && downFor >= delay; }
   };
   struct Partition {

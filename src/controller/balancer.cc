@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "base/wording.h"
+#include "controller/cut_off_brokers.h"
 #include "controller/elections.h"
 #include "controller/placement.h"
 #include "controller/safety_settings.h"
@@ -94,6 +95,7 @@ struct Balancer::Round {
   void makePlans() {
     input.sizes = sizesOf(*image, reports, settings.balanceDiskPercent);
     input.replicasMax = settings.partitionsMax;
+    for (const NodeId node : cutOffBrokers(*image)) input.brokers.at(node.value()).isCutOff = true;
     std::erase_if(growth, [&](const auto& entry) { return image->partition(entry.first) == nullptr; });
     const std::map<TopicIdPartition, int64_t> sizes = largestReplicas(reports);
     const Elections elections(*image, settings);

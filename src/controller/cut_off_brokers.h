@@ -1,0 +1,20 @@
+// Brokers that reach the controller but no other broker, as behind a wrong firewall rule. Their heartbeats are
+// regular, so only the ISRs show it. Pure.
+#pragma once
+#include <set>
+
+#include "controller/elections.h"
+#include "controller/planner.h"
+
+namespace mq::controller {
+
+// Those that run, are out of sync with a running leader, and share no ISR with another broker. One that has just
+// started is among them too.
+std::set<NodeId> cutOffBrokers(const metadata::Image& image);
+
+// Where such a leader has too few in-sync replicas, an eligible one that is in sync with another broker takes over. As
+// in any failover, it lacks the records that were not committed.
+std::vector<metadata::Record> withoutCutOffLeaders(const Now& now, const Elections& elections,
+                                                   const std::set<NodeId>& brokers);
+
+}  // namespace mq::controller
