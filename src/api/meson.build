@@ -31,6 +31,7 @@ api_sources = files(
   'json_text.cc',
   'kept.cc',
   'kept_copies.cc',
+  'replaced_copies.cc',
   'kept_survey.cc',
   'key_store_trial.cc',
   'link_survey.cc',

@@ -38,6 +38,7 @@ std::span<const Route* const> routes() {
         restoreRoutes(),
         keptSurveyRoutes(),
         keptCopyRoutes(),
+        replacedCopyRoutes(),
         erasureRoutes(),
 
         // Records.

@@ -1,4 +1,5 @@
 // The module "api": the routes of the JSON API, for this node's HTTP port, `mq explain` and the other brokers.
+#include "api/replaced_copies.h"
 #include "api/service.h"
 #include "broker/module.h"
 #include "config/http_api.h"
@@ -117,10 +118,13 @@ class ApiModule final : public Module {
     auto service = std::make_unique<api::Service>(*node_.servers[0], std::move(options));
     node_.api = service.get();
     node_.first.atEnd([service = std::move(service)] {});
+    if (node_.neighbours)
+      tasks_.add(api::deleteReplacedCopies(*node_.api, [this] { return node_.logs[0]->setAside(); }));
     co_return;
   }
 
   Co<void> interrupt() override {
+    tasks_.cancelAll();
     if (api::Service* service = std::exchange(node_.api, nullptr)) service->stop();
     if (resources_ != nullptr) resources_->stop();
     co_return;
@@ -156,6 +160,7 @@ class ApiModule final : public Module {
   monitor::ClientHistory* clients_ = nullptr;
   monitor::ResourceWatch* resources_ = nullptr;
   std::unique_ptr<monitor::EventStore> events_;
+  Tasks tasks_{node_.first.log(), "api"};
 };
 
 }  // namespace

@@ -78,6 +78,14 @@ bool Partition::judgeContact(bool isQuorumSilent, bool reachesLeader) {
   return isCutOff && isLeader();
 }
 
+// A leader that began from a backup may be longer, but has its later records in a later epoch.
+bool Partition::covers(storage::EpochBoundary last) const {
+  if (!isLeader() || stopped_ || offlineReason() || isDamaged() || highWatermark_ < last.end) return false;
+  const storage::EpochBoundary own = log_->epochEnd(last.epoch);
+  if (own.epoch == last.epoch && own.end >= last.end) return true;
+  return last.end <= storedStart() && hidden_.status().isStartByRetention;
+}
+
 kj::Promise<Result<Buffer>> Partition::copy(const CopyRequest& request) {
   if (stopped_ || isCutting_) return Result<Buffer>(Error::notLeaderOrFollower);
   const Offset end = request.includesUncommitted ? log_->end() : highWatermark_;

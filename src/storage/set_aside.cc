@@ -7,6 +7,8 @@
 
 #include "storage/directory_files.h"
 #include "storage/file_names.h"
+#include "storage/log_reader.h"
+#include "storage/partition_metadata.h"
 #include "storage/text_lines.h"
 
 namespace mq::storage {
@@ -129,6 +131,23 @@ std::vector<QuarantineEntry> listQuarantine(FileSystem& files, const std::string
     }
   }
   return entries;
+}
+
+// The batches are read, because the epochs' file may be older than they are. A torn batch was never acknowledged.
+std::optional<SetAsideEnd> readSetAsideEnd(FileSystem& files, const std::string& directory) {
+  const Result<TopicId> topic = decodePartitionMetadata(readPartitionMetadata(files, directory));
+  LogReader reader(files, directory);
+  const LogFileName* newest = nullptr;
+  for (const LogFileName& file : reader.files()) {
+    if (file.kind == LogFileKind::cut) return std::nullopt;
+    if (file.kind == LogFileKind::log && file.size > 0) newest = &file;
+  }
+  if (!topic || newest == nullptr) return std::nullopt;
+  std::optional<SetAsideEnd> end;
+  reader.readLog(*newest, [&](const LogReader::DumpedBatch& dumped) {
+    if (dumped.good) end = {*topic, {dumped.batch.leaderEpoch(), dumped.batch.nextOffset()}};
+  });
+  return std::ranges::all_of(reader.problems(), &LogProblem::isTornTail) ? end : std::nullopt;
 }
 
 std::vector<std::string> describeSetAside(FileSystem& files, const std::string& dataDirectory) {

@@ -1,4 +1,5 @@
-// Records that a node no longer serves, and had no proof to delete. They stay on disk until an operator removes them:
+// Records that a node no longer serves, and had no proof to delete. They stay on disk until an operator removes them,
+// or a leader confirms that it has them (api/replaced_copies.h):
 //
 //   quarantine/truncated/<topic>-<partition>/<first offset>-<end>/   records that were cut from a log
 //   quarantine/<topic>-<partition>[.N]/ with a file `set-aside`      a replica that was taken from the node
@@ -6,10 +7,12 @@
 //
 // The files are ordinary segments, so `mq log dump` reads them. All functions block.
 #pragma once
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "runtime/file.h"
+#include "storage/leader_epochs.h"
 
 namespace mq::storage {
 
@@ -32,6 +35,15 @@ struct QuarantineEntry {
   std::string partition;  // the name of the directory that it came from
 };
 std::vector<QuarantineEntry> listQuarantine(FileSystem& files, const std::string& dataDirectory);
+
+// Where the log in a directory of the kind `unassigned` ends. Nullopt: damage leaves that open.
+struct SetAsideEnd {
+  TopicId topic;
+  EpochBoundary last;
+  friend bool operator==(const SetAsideEnd&, const SetAsideEnd&) = default;
+};
+std::optional<SetAsideEnd> readSetAsideEnd(FileSystem& files, const std::string& directory);
+
 // One line for each partition with truncated or unassigned records, for health reports.
 std::vector<std::string> describeSetAside(FileSystem& files, const std::string& dataDirectory);
 

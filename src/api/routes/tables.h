@@ -33,6 +33,7 @@ std::span<const Route> deletedRoutes();
 std::span<const Route> restoreRoutes();
 std::span<const Route> keptSurveyRoutes();
 std::span<const Route> keptCopyRoutes();
+std::span<const Route> replacedCopyRoutes();
 std::span<const Route> erasureRoutes();
 
 // Records.

@@ -1,0 +1,135 @@
+#include "api/replaced_copies.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "admin/lookup.h"
+#include "api/kept_survey.h"
+#include "api/routes/tables.h"
+#include "api/service.h"
+#include "replica/partitions.h"
+#include "storage/directory_files.h"
+#include "storage/disks.h"
+#include "storage/partition_directories.h"
+#include "storage/set_aside.h"
+
+namespace mq::api {
+namespace {
+
+constexpr std::string_view kCoversRoute = "quarantine.covered";
+constexpr Duration kQuarantineCheckedEvery = 1s, kComparisonPauseMax = 1min;
+
+Reply answerCovered(Call& call) {
+  const TopicIdPartition id{topicIdArgument(call), call.integer32("partition")};
+  const storage::EpochBoundary last{LeaderEpoch(call.integer32("epoch")), Offset(call.integer("end"))};
+  auto pending =
+      admin::onEachShard(call.context, &admin::Context::partitionsOf, [id, last](replica::Partitions& partitions) {
+        const replica::Partition* replica = partitions.find(id);
+        return replica != nullptr && replica->covers(last);
+      });
+  bool isCovered = false;
+  for (auto& asking : pending) isCovered |= co_await asking;
+  co_return Json{{"is_covered", isCovered}};
+}
+
+constexpr Route kReplacedCopyRoutes[] = {{.name = kCoversRoute, .handle = answerCovered}};
+
+class ReplacedCopies {
+ public:
+  explicit ReplacedCopies(Service& service) : service_(service), context_(service.context()) {}
+
+  // Any other copy may have been put there by hand, from a history with the same epochs. The mark ends when this broker
+  // gets the partition back, so it is remembered.
+  void noteReplaced() {
+    for (const auto& [name, topic] : context_.image().topics())
+      for (int32_t index = 0; index < topic->partitionCount(); ++index)
+        if (std::ranges::count(topic->partition(index)->diverged, context_.node()) > 0)
+          replaced_.insert({topic->id, index});
+  }
+
+  Co<void> compareOn(storage::DiskStatus disk) {
+    Shard& shard = context_.shard();
+    FileSystem& files = shard.files();
+    const auto list = [&files, root = disk.path] { return storage::listQuarantine(files, root); };
+    const std::vector<storage::QuarantineEntry> entries = co_await shard.run(Pool::read, list, disk.index);
+    for (const storage::QuarantineEntry& entry : entries) {
+      if (entry.kind != storage::QuarantineEntry::Kind::unassigned || !storage::looksLikePartition(entry.partition))
+        continue;
+      const std::string path = fmt::format("{}/{}/{}", disk.path, storage::kQuarantineDirectory, entry.name);
+      const auto read = [&files, path] { return storage::readSetAsideEnd(files, path); };
+      if (!ends_.contains(path)) {
+        const std::optional<storage::SetAsideEnd> end = co_await shard.run(Pool::background, read, disk.index);
+        ends_[path] = end;
+      }
+      const std::optional<storage::SetAsideEnd> end = ends_.at(path);
+      if (!end) continue;
+      const bool isCovered =
+          co_await askLeader({end->topic, storage::partitionNamed(entry.partition).partition}, end->last);
+      if (!isCovered) continue;
+      ends_.erase(path);
+      const auto remove = [&files, path, end] {  // the name may be in use again
+        return storage::readSetAsideEnd(files, path) == end &&
+               storage::removeOwnDirectory(files, path, storage::isPartitionFile);
+      };
+      const bool isRemoved = co_await shard.run(Pool::background, remove, disk.index);
+      if (isRemoved)
+        shard.log().info("records-set-aside", "{} is deleted, because the partition's leader has all its records",
+                         path);
+    }
+  }
+
+ private:
+  Co<bool> askLeader(TopicIdPartition id, storage::EpochBoundary last) {
+    const metadata::Partition* partition = context_.image().partition(id);
+    if (!replaced_.contains(id) || partition == nullptr || partition->leader == kNoNode ||
+        partition->isr.size() < std::min<size_t>(2, partition->replicationFactor()))
+      co_return false;
+    const Json arguments = {{"topic_id", id.topic.toString()},
+                            {"partition", id.partition},
+                            {"epoch", last.epoch.value()},
+                            {"end", last.end.value()}};
+    const Result<Json> answer =
+        co_await service_.callBroker(partition->leader, kCoversRoute, {}, arguments, kBrokerTimeout);
+    co_return answer && answer->value("is_covered", false);
+  }
+
+  Service& service_;
+  admin::Context& context_;
+  std::set<TopicIdPartition> replaced_;
+  std::map<std::string, std::optional<storage::SetAsideEnd>> ends_;  // by path
+};
+
+}  // namespace
+
+Co<void> deleteReplacedCopies(Service& service, std::function<std::vector<std::string>()> setAside) {
+  admin::Context& context = service.context();
+  Shard& shard = context.shard();
+  ReplacedCopies copies(service);
+  copies.noteReplaced();
+  std::vector<std::string> seen;
+  Duration pause = kQuarantineCheckedEvery;
+  for (Instant dueAt = shard.now();;) {
+    co_await shard.after(kQuarantineCheckedEvery);
+    if (std::vector<std::string> lines = setAside(); lines != seen) {
+      seen = std::move(lines);
+      pause = kQuarantineCheckedEvery;
+      dueAt = shard.now();
+    }
+    if (seen.empty() || shard.now() < dueAt) continue;
+    copies.noteReplaced();
+    for (const storage::DiskStatus& disk : context.disks().status()) {
+      try {
+        if (disk.state == storage::DiskState::online) co_await copies.compareOn(disk);
+      } catch (const kj::Exception& reason) {  // an operator may be removing the files
+        shard.log().warning("records-set-aside", "{}: {}", disk.path, describe(reason));
+      }
+    }
+    pause = std::min(2 * pause, kComparisonPauseMax);
+    dueAt = shard.now() + pause;
+  }
+}
+
+std::span<const Route> replacedCopyRoutes() { return kReplacedCopyRoutes; }
+
+}  // namespace mq::api
