@@ -306,7 +306,7 @@ class HidingRun {
       co_await await("in-sync-again", "a new leader", [&] { return assignment().leader == successor; });
     co_await healAll();
     const bool isReported = start_ > before && crashes == 0;
-    if (start_ > before && !isReported) unnamed_ = start_;
+    if (start_ > before && !isReported) unnamed_ = {hidden() ? hidden()->start.value() : 0, start_};
     if (random_.chance(1, 2)) co_await restore();
     co_await await("loss-named", "that the metadata shows the trim",
                    [&] { return !isReported || (hidden() && hidden()->removeBelow.value() >= start_); });
@@ -352,7 +352,7 @@ class HidingRun {
     const Result<void> restored = co_await callRoute("deleted.restore", since);
     const bool missesCut = cuts_.upper_bound(moment.start) != cuts_.end();
     if (moment.start < gone_ || missesCut) {
-      if (restored && (missesCut || gone_ > unnamed_))
+      if (restored && (missesCut || moment.start < unnamed_.first || gone_ > unnamed_.end))
         violated("loss-named: a restore to {} succeeds, although records are gone", moment.start);
       ++marks[restored ? "loss-unnamed" : "restore-refused"];
       Result<void> partial;
@@ -600,7 +600,7 @@ class HidingRun {
 
   int64_t start_ = 0;       // as clients must see it
   int64_t gone_ = 0;        // no restore returns the records below it
-  int64_t unnamed_ = 0;     // the metadata may not know that the records below it were deleted
+  Trim unnamed_{};          // the metadata may not know that these records were deleted
   std::set<int64_t> cuts_;  // where unclean elections have cut off hidden records
   Tags cutTags_;            // of those records
   std::vector<Trim> keptTrims_;
