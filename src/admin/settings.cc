@@ -322,6 +322,7 @@ Result<std::vector<ConfigResource>> listConfigResources(Context& context, const 
   std::vector<ConfigResource> resources;
   for (const ConfigType type : types) {
     switch (type) {
+      case ConfigType::bounds:
       case ConfigType::lostVote:
       case ConfigType::unsynced:
       case ConfigType::tierStore:
