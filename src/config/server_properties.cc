@@ -443,6 +443,9 @@ class ServerProperties {
         refuse(property, fmt::format("{} is a security setting that mq does not have; correct its name, or remove it "
                                      "to run without that protection",
                                      ignoredKeyText(key)));
+      } else if (key.starts_with("confluent.balancer.") || key.starts_with("cruise.control.") ||
+                 (key == "metric.reporters" && property.value.contains("cruisecontrol"))) {
+        file_.ignored.push_back(quoted(key) + " (mq moves replicas by itself unless balance.mode is off)");
       } else if (key != "client.passwords" || !left_.contains("client.users")) {
         file_.ignored.push_back(property.line >= kFirstVariableLine ? where(property)
                                 : isUnlimitedQueue                  ? key

@@ -53,6 +53,10 @@ ErrorWeight weightOf(std::string_view request, Error error) {
     case Error::unknownProducerId:
     case Error::transactionAbortable:
     case Error::invalidRecordState: return ErrorWeight::ifRepeated;
+    case Error::policyViolation:  // a tool that declares topics asks only once
+      if (request == "CreateTopics" || request == "CreatePartitions" || request.ends_with("AlterConfigs"))
+        return ErrorWeight::always;
+      break;
     case Error::corruptMessage: return ErrorWeight::always;
     default: break;
   }
