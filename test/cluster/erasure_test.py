@@ -126,10 +126,12 @@ def test_quarantine_counts_under_a_former_name_and_only_below_the_erased_offsets
         aside.mkdir(parents=True)
         (aside / f"{0:020}.log").write_bytes(SECRET)
         erase(node, "t")
-        node.mq("topic", "delete", "t", "--yes")
-        node.mq("topic", "restore", "t", "--as", "u")
-        node.mq("topic", "delete", "u", "--yes")
-        assert str(aside) in failed_erasure(node, "u")
+        for name, other in "tu", "uv":
+            node.mq("topic", "delete", name, "--yes")
+            node.mq("topic", "restore", name, "--as", other)
+        for deletion in "empty", "delete":
+            node.mq("topic", deletion, "v", "--yes")
+            assert all(str(aside) in failed_erasure(node, "v") for _ in range(2))
 
 
 def test_an_erasure_is_checked_while_nothing_is_kept():

@@ -6,6 +6,7 @@ import sys
 from support.many_shards import serves_consumers
 from support.quorum import Quorum
 from support.replication import Load, check, quorum_rows, send
+from support.traffic import place
 from support.wire import eventually
 
 QUICK = ["--set", "broker.session.timeout.ms=1500", "--set", "replica.lag.time.max.ms=2000"]
@@ -90,6 +91,23 @@ def lose_all_nodes():
             cluster.wait_equal(topic)
 
 
+def lose_the_other_brokers():
+    with Quorum(1, *QUICK, brokers=3, prepare=plug_in) as cluster:
+        place(cluster[2], "probe", [4, 2, 3])
+        place(cluster[2], "t", [2, 3, 4], [3, 4, 2], [4, 2, 3])
+        for topic in "probe", "t":
+            cluster.wait_in_sync(topic)
+        load = Load(cluster, "t")
+        assert eventually(lambda: is_acknowledged(cluster[4]), 60)
+        cuts = [(4, 2), (2, 4), (4, 3), (3, 4)]
+        cut(*cuts)
+        assert eventually(lambda: is_acknowledged(cluster[2]) or is_acknowledged(cluster[3]), 60, 0.2), cluster.logs()
+        ip(*(f"-n n{a} neighbour delete 10.9.0.{b} dev eth0" for a, b in cuts))
+        cluster.mq("cluster", "health", "--wait", "60")
+        check(cluster, "t", load.end())
+        cluster.wait_equal("t")
+
+
 def run_in_a_network(story):
     subprocess.run(["unshare", "--map-root-user", "--net", "--mount", "sh", "-c", 'mount -t tmpfs run /run && exec "$@"', "sh", sys.executable, __file__,
                     story.__name__], check=True)
@@ -101,6 +119,10 @@ def test_a_node_that_is_cut_off_acknowledges_nothing_and_the_others_go_on():
 
 def test_a_follower_without_the_controller_serves_consumers_until_its_leader_is_replaced():
     run_in_a_network(lose_the_controller)
+
+
+def test_a_leader_that_reaches_only_the_controller_is_replaced():
+    run_in_a_network(lose_the_other_brokers)
 
 
 if __name__ == "__main__":

@@ -1,11 +1,13 @@
 """The controller repairs and balances by itself: a dead broker, a new one, a full one, and what an operator sees of it."""
 import json
 import os
+import time
 
 import pytest
 
 from support import openmetrics
 from support.api import with_api
+from support.backups import cold_backup, is_reported, kept, produce, restore
 from support.balancing import holders, notes, set_all, status
 from support.disks import disk_cluster
 from support.quorum import Quorum
@@ -78,13 +80,64 @@ def test_one_setting_stops_the_moves_and_the_status_becomes_a_preview():
         assert "balance.mode is repair" in cluster.mq("cluster", "finalize", "cluster.version=6").stderr
 
 
-def test_a_mode_for_one_broker_is_refused_and_one_in_its_file_gets_a_notice():
-    with Quorum(1, *QUICK, brokers=1) as cluster:
-        own = cluster.add(3, "--set=balance.mode=off")
-        assert "balance.mode takes effect only on controllers" in own.log_path.read_text()
-        for setting in ("balance.mode=off", "balance.repair.after.ms=1h"):
-            assert "Set it for all brokers" in cluster.mq("config", "set", "--broker", "2", setting, check=False).stderr
-        cluster.mq("config", "unset", "--broker", "2", "balance.mode")
+def test_off_in_one_file_stops_the_moves_and_a_delay_for_one_broker_is_refused():
+    with Quorum(1, *QUICK, brokers=4) as cluster:
+        slow_repair(cluster, 4)
+        own = cluster.add(6, "--set=balance.mode=off")
+        assert eventually(lambda: holders(cluster, "t") == {2, 3, 4}, WITHIN), notes(cluster)
+        assert "settings of node 6" in notes(cluster) and cluster[2].mq("config", "get", "-t", "t", "balance.mode").stdout == "off\n"
+        cluster.mq("config", "set", "--broker", "6", "balance.mode=repair")
+        assert eventually(lambda: "1 moving" in notes(cluster), WITHIN), notes(cluster)
+
+        assert "balance.repair.after.ms takes effect only on controllers" in own.log_path.read_text()
+        for setting in "balance.repair.after.ms=1h", "log.restore.window.ms=0":
+            assert "Set it for all brokers" in cluster.mq("config", "set", "--broker", "2", setting, "--yes", check=False).stderr
+        cluster.mq("config", "unset", "--broker", "2", "balance.repair.after.ms")
+
+
+def test_a_rack_that_a_repair_has_given_up_returns_and_a_layout_by_hand_stays():
+    def in_rack(number, node):
+        node.arguments.append(f"--set=broker.rack={'-xaabbc'[number]}")
+
+    with DirectoryStore() as store, Quorum(1, *QUICK, *store.arguments, "--set=balance.mode=repair", brokers=5, prepare=in_rack) as cluster:
+        place(cluster[2], "tiered", [2, 4, 6], remote_storage_enable="true")
+        place(cluster[2], "moved", [2, 4, 6])
+        place(cluster[2], "fixed", [2, 3, 4])
+        assert cluster[6].stop() == 0
+        assert eventually(lambda: 6 not in holders(cluster, "tiered") | holders(cluster, "moved"), WITHIN), notes(cluster)
+        by_hand = {2, 4, 8 - min(holders(cluster, "moved") - {2, 4})}
+        cluster.mq("reassign", "move", "moved:0", "--to", ",".join(map(str, by_hand)), "--wait", "60")
+        cluster[6].start()
+        assert eventually(lambda: holders(cluster, "tiered") == {2, 4, 6}, WITHIN), notes(cluster)
+        assert (holders(cluster, "moved"), holders(cluster, "fixed")) == (by_hand, {2, 3, 4})
+
+
+@pytest.mark.parametrize("source", ["whole", "a backup"])
+def test_a_returning_broker_deletes_its_replaced_copy_only_if_the_leader_has_those_records(source):
+    with Quorum(1, *QUICK, "--set=balance.mode=repair", brokers=3) as cluster:
+        place(cluster[2], "t", [2, 3])
+        produce(cluster, 0, 10)
+        set_all(cluster, "balance.mode=off")
+        backup = cold_backup(cluster, 2)
+        cluster.wait_in_sync("t", WITHIN, replicas=2)
+        produce(cluster, 10, 20)
+        assert cluster[3].stop() == 0
+        if source == "a backup":
+            assert eventually(lambda: cluster.describe("t", cluster[2])[0]["isr"] == [2], WITHIN)
+            cluster[2].stop()
+            restore(cluster[2], backup)
+            cluster[2].start().mq("leader", "elect", "t", "--unclean", "--yes", check=False)
+        produce(cluster, 20, 50)
+        set_all(cluster, "balance.mode=repair")
+        assert eventually(lambda: holders(cluster, "t") == {2, 4}, WITHIN), notes(cluster)
+        returned = cluster[3].start()
+        if source == "whole":
+            assert eventually(lambda: "the partition's leader has all its records" in returned.log_path.read_text(), WITHIN), returned.log()
+            cluster.mq("cluster", "health", "--wait", str(WITHIN))
+            assert kept(returned, "unassigned") == []
+        else:
+            time.sleep(4)  # for two comparisons
+            assert is_reported(cluster) and len(kept(returned, "unassigned")) == 1
 
 
 def test_an_operator_can_cancel_a_move_and_a_topic_can_opt_out():

@@ -79,6 +79,39 @@ def test_topics_and_their_limit_in_one_file():
         apply(node, limit("three.", "replicas = 3") + topic("three.a", "replicas = 3"), "--max-replicas 1")
 
 
+def test_a_bound_is_no_setting_of_the_topic_until_somebody_sets_it():
+    with Node() as node, Client(node.port) as client:
+        def own():
+            [result] = client.call("DescribeConfigs", 1, resources=[dict(resourceType=2, resourceName="shop.a", configurationKeys=None)]).results
+            assert {entry.name: entry.value for entry in result.configs}["retention.bytes"] == str(50 << 30)
+            return {entry.name for entry in result.configs if entry.configSource == 1}
+
+        apply(node, SHOP + topic("shop.a", "config = { retention.ms = '1d' }"))
+        replacement = dict(resourceType=2, resourceName="shop.a", configs=[dict(name="retention.ms", value="7200000")])
+        assert client.call("AlterConfigs", 0, resources=[replacement]).responses[0].errorCode == 0
+        assert own() == {"retention.ms"} and node.mq("export").stdout.count("retention.bytes") == 1
+        node.mq("topic", "delete", "shop.a", "--yes")
+        node.mq("topic", "restore", "shop.a")
+        assert own() == {"retention.ms"}
+
+        declared = SHOP + topic("shop.a", "config = { retention.ms = '2h', retention.bytes = '50G' }")
+        apply(node, declared)
+        assert own() == {"retention.ms", "retention.bytes"} and apply(node, declared, "--dry-run").stdout == ""
+        node.mq("config", "unset", "-t", "shop.a", "retention.bytes", "--yes")
+        assert own() == {"retention.ms"}
+
+
+def test_explain_names_a_refusal_and_lint_names_the_balancer(tmp_path):
+    with Node() as node, Client(node.port) as client:
+        apply(node, SHOP)
+        assert client.create_topic("shop.big", 100) == POLICY_VIOLATION
+        assert eventually(lambda: "POLICY_VIOLATION" in node.mq("explain", check=False).stdout, 60, 0.5)
+        file = tmp_path / "server.properties"
+        file.write_text("confluent.balancer.enable=false\n")
+        linted = node.mq("config", "lint", str(file), check=False)
+        assert "balance.mode" in linted.stdout + linted.stderr
+
+
 def test_a_starting_node_creates_limits_first_and_its_defaults_yield():
     with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
         file.write(SHOP + topic("shop.a"))

@@ -31,6 +31,21 @@ def test_brokers_that_are_equally_full_give_up_different_partitions():
         assert [row["end"] for row in rows(node, "topic", "restore", "t")] == [6] * 6
 
 
+def test_the_copy_of_a_broker_that_has_left_makes_no_other_one_a_spare():
+    with two_brokers(1, size="64m") as cluster:
+        node, disk = cluster[3], cluster[3].disks[0].files
+        for topic, replicas in ("older", [3]), ("orders", [2, 3]):
+            place(node, topic, replicas, compression_type="producer")
+            for _ in range(16):
+                send(cluster[replicas[0]], topic, BLOCK)
+            node.mq("topic", "delete", topic, "--yes")
+        node.mq("broker", "decommission", "2", "--yes")
+        usage = shutil.disk_usage(disk)
+        (disk / "foreign").write_bytes(bytes(int(usage.total * 0.8) - usage.used))
+        assert eventually(lambda: rows(node, "cluster", "events", "--kind", "kept-evicted", "-t", "older", check=False), WITHIN)
+        assert not rows(node, "cluster", "events", "--kind", "kept-evicted", "-t", "orders", check=False)
+
+
 def test_a_quota_evicts_as_much_as_the_writes_need():
     with disk_node(1, *SMALL, size="48m") as node:
         node.disks[0].use_quota()

@@ -202,6 +202,19 @@ TEST_CASE("limits: an omitted value gets the nearest bound, which then stands fo
         "4x2 compression.type=zstd local.retention.ms=86400000 min.insync.replicas=2 retention.ms=-1");
 }
 
+TEST_CASE("limits: the list of a topic's bounds goes with the topic") {
+  LimitedCluster cluster;
+  const TopicId id = cluster.image->topic("shop.orders")->id;
+  const auto isListed = [&] {
+    cluster.run(cluster.planner.forgetSettings(cluster.now()));
+    return cluster.image->configs(boundsOf(id))->contains("retention.bytes");
+  };
+  cluster.run(cluster.planner.deleteTopics(cluster.now(), {{{"shop.orders", {}}}}));
+  CHECK(isListed());
+  cluster.run(cluster.planner.eraseKeptTopics(cluster.now(), {{id}}));
+  CHECK_FALSE(isListed());
+}
+
 TEST_CASE("limits: a change that ends an exemption is checked") {
   LimitedCluster cluster;
   REQUIRE(cluster.create({"shop.a", 1, 3, {}, {{"cleanup.policy", "compact"}, {"retention.ms", "-1"}}}) == "ok");
