@@ -6,7 +6,6 @@ import sys
 from support.many_shards import serves_consumers
 from support.quorum import Quorum
 from support.replication import Load, check, quorum_rows, send
-from support.traffic import place
 from support.wire import eventually
 
 QUICK = ["--set", "broker.session.timeout.ms=1500", "--set", "replica.lag.time.max.ms=2000"]
@@ -93,15 +92,15 @@ def lose_all_nodes():
 
 def lose_the_other_brokers():
     with Quorum(1, *QUICK, brokers=3, prepare=plug_in) as cluster:
-        place(cluster[2], "probe", [4, 2, 3])
-        place(cluster[2], "t", [2, 3, 4], [3, 4, 2], [4, 2, 3])
-        for topic in "probe", "t":
+        for topic, partitions in ("probe", 1), ("t", 3):
+            cluster.create(topic, partitions)
             cluster.wait_in_sync(topic)
-        load = Load(cluster, "t")
-        assert eventually(lambda: is_acknowledged(cluster[4]), 60)
-        cuts = [(4, 2), (2, 4), (4, 3), (3, 4)]
+        load, victim = Load(cluster, "t"), cluster.leader_id("probe")
+        others = cluster.serving - {victim}
+        assert eventually(lambda: is_acknowledged(cluster[victim]), 60)
+        cuts = [way for other in others for way in ((victim, other), (other, victim))]
         cut(*cuts)
-        assert eventually(lambda: is_acknowledged(cluster[2]) or is_acknowledged(cluster[3]), 60, 0.2), cluster.logs()
+        assert eventually(lambda: any(is_acknowledged(cluster[other]) for other in others), 60, 0.2), cluster.logs()
         ip(*(f"-n n{a} neighbour delete 10.9.0.{b} dev eth0" for a, b in cuts))
         cluster.mq("cluster", "health", "--wait", "60")
         check(cluster, "t", load.end())
