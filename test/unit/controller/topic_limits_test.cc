@@ -211,7 +211,7 @@ TEST_CASE("limits: the list of a topic's bounds goes with the topic") {
   };
   cluster.run(cluster.planner.deleteTopics(cluster.now(), {{{"shop.orders", {}}}}));
   CHECK(isListed());
-  cluster.run(cluster.planner.eraseKeptTopics(cluster.now(), {{id}}));
+  REQUIRE(cluster.run(cluster.planner.eraseKeptTopics(cluster.now(), {{id}})));
   CHECK_FALSE(isListed());
 }
 
