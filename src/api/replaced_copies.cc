@@ -23,11 +23,13 @@ constexpr Duration kQuarantineCheckedEvery = 1s, kComparisonPauseMax = 1min;
 Reply answerCovered(Call& call) {
   const TopicIdPartition id{topicIdArgument(call), call.integer32("partition")};
   const storage::EpochBoundary last{LeaderEpoch(call.integer32("epoch")), Offset(call.integer("end"))};
-  auto pending =
-      admin::onEachShard(call.context, &admin::Context::partitionsOf, [id, last](replica::Partitions& partitions) {
-        const replica::Partition* replica = partitions.find(id);
-        return replica != nullptr && replica->covers(last);
-      });
+  const auto covers = [id, last, start = Offset(call.integer("start"))](replica::Partitions& partitions) {
+    const replica::Partition* replica = partitions.find(id);
+    // A trim may have given up damaged records, of which this is the last copy.
+    return replica != nullptr && replica->covers(last) &&
+           (replica->storedStart() <= start || replica->hidden().status().isStartByRetention);
+  };
+  auto pending = admin::onEachShard(call.context, &admin::Context::partitionsOf, covers);
   bool isCovered = false;
   for (auto& asking : pending) isCovered |= co_await asking;
   co_return Json{{"is_covered", isCovered}};
@@ -64,8 +66,7 @@ class ReplacedCopies {
       }
       const std::optional<storage::SetAsideEnd> end = ends_.at(path);
       if (!end) continue;
-      const bool isCovered =
-          co_await askLeader({end->topic, storage::partitionNamed(entry.partition).partition}, end->last);
+      const bool isCovered = co_await askLeader({end->topic, storage::partitionNamed(entry.partition).partition}, *end);
       if (!isCovered) continue;
       ends_.erase(path);
       const auto remove = [&files, path, end] {  // the name may be in use again
@@ -80,15 +81,16 @@ class ReplacedCopies {
   }
 
  private:
-  Co<bool> askLeader(TopicIdPartition id, storage::EpochBoundary last) {
+  Co<bool> askLeader(TopicIdPartition id, storage::SetAsideEnd copy) {
     const metadata::Partition* partition = context_.image().partition(id);
     if (!replaced_.contains(id) || partition == nullptr || partition->leader == kNoNode ||
         partition->isr.size() < std::min<size_t>(2, partition->replicationFactor()))
       co_return false;
     const Json arguments = {{"topic_id", id.topic.toString()},
                             {"partition", id.partition},
-                            {"epoch", last.epoch.value()},
-                            {"end", last.end.value()}};
+                            {"start", copy.start.value()},
+                            {"epoch", copy.last.epoch.value()},
+                            {"end", copy.last.end.value()}};
     const Result<Json> answer =
         co_await service_.callBroker(partition->leader, kCoversRoute, {}, arguments, kBrokerTimeout);
     co_return answer && answer->value("is_covered", false);

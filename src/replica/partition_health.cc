@@ -81,8 +81,9 @@ bool Partition::judgeContact(bool isQuorumSilent, bool reachesLeader) {
 // A leader that began from a backup may be longer, but has its later records in a later epoch.
 bool Partition::covers(storage::EpochBoundary last) const {
   if (!isLeader() || stopped_ || offlineReason() || isDamaged() || highWatermark_ < last.end) return false;
-  const storage::EpochBoundary own = log_->epochEnd(last.epoch);
-  if (own.epoch == last.epoch && own.end >= last.end) return true;
+  // For an epoch before all of its own, epochEnd() answers with the log start.
+  const bool hasEpoch = std::ranges::count(log_->epochs(), last.epoch, &storage::EpochStart::epoch) > 0;
+  if (hasEpoch && log_->epochEnd(last.epoch).end >= last.end) return true;
   return last.end <= storedStart() && hidden_.status().isStartByRetention;
 }
 

@@ -138,14 +138,18 @@ std::optional<SetAsideEnd> readSetAsideEnd(FileSystem& files, const std::string&
   const Result<TopicId> topic = decodePartitionMetadata(readPartitionMetadata(files, directory));
   LogReader reader(files, directory);
   const LogFileName* newest = nullptr;
+  Offset start(
+      parseNumber(files.readFile(fmt::format("{}/{}", directory, kSetAsideFile), 1_KiB), INT64_MAX).value_or(0));
   for (const LogFileName& file : reader.files()) {
     if (file.kind == LogFileKind::cut) return std::nullopt;
-    if (file.kind == LogFileKind::log && file.size > 0) newest = &file;
+    if (file.kind != LogFileKind::log || file.size == 0) continue;
+    if (newest == nullptr) start = std::max(start, file.base);
+    newest = &file;
   }
   if (!topic || newest == nullptr) return std::nullopt;
   std::optional<SetAsideEnd> end;
   reader.readLog(*newest, [&](const LogReader::DumpedBatch& dumped) {
-    if (dumped.good) end = {*topic, {dumped.batch.leaderEpoch(), dumped.batch.nextOffset()}};
+    if (dumped.good) end = {*topic, start, {dumped.batch.leaderEpoch(), dumped.batch.nextOffset()}};
   });
   return std::ranges::all_of(reader.problems(), &LogProblem::isTornTail) ? end : std::nullopt;
 }

@@ -36,9 +36,10 @@ struct QuarantineEntry {
 };
 std::vector<QuarantineEntry> listQuarantine(FileSystem& files, const std::string& dataDirectory);
 
-// Where the log in a directory of the kind `unassigned` ends. Nullopt: damage leaves that open.
+// Where the log in a directory of the kind `unassigned` begins and ends. Nullopt: damage leaves that open.
 struct SetAsideEnd {
   TopicId topic;
+  Offset start;
   EpochBoundary last;
   friend bool operator==(const SetAsideEnd&, const SetAsideEnd&) = default;
 };

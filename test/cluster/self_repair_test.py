@@ -112,7 +112,7 @@ def test_a_rack_that_a_repair_has_given_up_returns_and_a_layout_by_hand_stays():
         assert (holders(cluster, "moved"), holders(cluster, "fixed")) == (by_hand, {2, 3, 4})
 
 
-@pytest.mark.parametrize("source", ["whole", "a backup"])
+@pytest.mark.parametrize("source", ["whole", "a backup", "a trimmed backup"])
 def test_a_returning_broker_deletes_its_replaced_copy_only_if_the_leader_has_those_records(source):
     with Quorum(1, *QUICK, "--set=balance.mode=repair", brokers=3) as cluster:
         place(cluster[2], "t", [2, 3])
@@ -122,12 +122,15 @@ def test_a_returning_broker_deletes_its_replaced_copy_only_if_the_leader_has_tho
         cluster.wait_in_sync("t", WITHIN, replicas=2)
         produce(cluster, 10, 20)
         assert cluster[3].stop() == 0
-        if source == "a backup":
+        if source != "whole":
             assert eventually(lambda: cluster.describe("t", cluster[2])[0]["isr"] == [2], WITHIN)
             cluster[2].stop()
             restore(cluster[2], backup)
             cluster[2].start().mq("leader", "elect", "t", "--unclean", "--yes", check=False)
         produce(cluster, 20, 50)
+        if source == "a trimmed backup":
+            set_all(cluster, "log.restore.window.ms=0", "--yes")
+            cluster.mq("topic", "trim", "t", "--before", "25", "--yes")
         set_all(cluster, "balance.mode=repair")
         assert eventually(lambda: holders(cluster, "t") == {2, 4}, WITHIN), notes(cluster)
         returned = cluster[3].start()
