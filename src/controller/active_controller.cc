@@ -323,9 +323,10 @@ Co<void> ActiveController::relieveCutOffLeaders(int64_t term) {
       if (now.space == Space::none) return {};
       auto records = withoutCutOffLeaders(now, Elections(now.image, planner_.effective(now.image).settings()), lasting);
       if (!records.empty())
-        shard_.log().warning("leader-cut-off",
-                             "broker {} is in sync with no other broker, so eligible replicas take over its partitions",
-                             fmt::join(lasting, ", "));
+        shard_.log().warning(
+            "leader-cut-off",
+            "broker {} is out of sync with most brokers, so eligible replicas take over its partitions",
+            fmt::join(lasting, ", "));
       return {{}, std::move(records)};
     });
   }

@@ -1,14 +1,25 @@
 #include "controller/cut_off_brokers.h"
 
 #include <algorithm>
+#include <map>
 
 #include "controller/impaired_replicas.h"
 
 namespace mq::controller {
 namespace {
 
+// Brokers that share an ISR are in one group, and so are their groups.
 struct Contacts {
-  std::set<NodeId> connected, behind;
+  std::map<NodeId, std::set<NodeId>> groups;  // each broker's own, unless it is alone
+  std::set<NodeId> behind;
+
+  size_t groupSize(NodeId node) const { return groups.contains(node) ? groups.at(node).size() : 1; }
+  void join(NodeId one, NodeId other) {
+    if (one == other || (groups.contains(one) && groups.at(one).contains(other))) return;
+    std::set<NodeId> all = {one, other};
+    for (const NodeId node : {one, other}) all.insert(groups[node].begin(), groups[node].end());
+    for (const NodeId node : all) groups[node] = all;
+  }
 };
 
 Contacts contactsIn(const metadata::Image& image) {
@@ -16,7 +27,7 @@ Contacts contactsIn(const metadata::Image& image) {
   for (const auto& [name, topic] : image.topics()) {
     for (const metadata::PartitionRef& partition : topic->partitions) {
       if (partition->leader == kNoNode) continue;
-      if (partition->isr.size() > 1) contacts.connected.insert(partition->isr.begin(), partition->isr.end());
+      for (const NodeId node : partition->isr) contacts.join(partition->leader, node);
       if (partition->isr.size() == partition->replicas.size()) continue;
       for (const NodeId node : partition->replicas) {
         if (std::ranges::count(partition->isr, node) + std::ranges::count(partition->adding, node) == 0 &&
@@ -32,26 +43,28 @@ Contacts contactsIn(const metadata::Image& image) {
 
 std::set<NodeId> cutOffBrokers(const metadata::Image& image) {
   Contacts contacts = contactsIn(image);
-  std::erase_if(contacts.behind,
-                [&](NodeId node) { return contacts.connected.contains(node) || mayLead(image, node) == MayLead::no; });
+  size_t largest = 2;
+  for (const auto& [node, group] : contacts.groups) largest = std::max(largest, group.size());
+  std::erase_if(contacts.behind, [&](NodeId node) {
+    return contacts.groupSize(node) == largest || mayLead(image, node) == MayLead::no;
+  });
   return std::move(contacts.behind);
 }
 
 std::vector<metadata::Record> withoutCutOffLeaders(const Now& now, const Elections& elections,
                                                    const std::set<NodeId>& brokers) {
   const Contacts contacts = contactsIn(now.image);
-  const auto isLedAlone = [&](const metadata::Partition& partition) {
-    return brokers.contains(partition.leader) && !contacts.connected.contains(partition.leader);
-  };
+  const auto isLedThere = [&](const metadata::Partition& partition) { return brokers.contains(partition.leader); };
   const auto handOver = [&](metadata::Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) {
     const auto successor = std::ranges::find_if(partition.eligibleLeaders, [&](NodeId node) {
-      return contacts.connected.contains(node) && mayLead(now.image, node) != MayLead::no &&
-             isUnimpaired(now, node, id) && !partition.unverified.contains(node) && !partition.isAway(node);
+      return contacts.groupSize(node) > contacts.groupSize(partition.leader) &&
+             mayLead(now.image, node) != MayLead::no && isUnimpaired(now, node, id) &&
+             !partition.unverified.contains(node) && !partition.isAway(node);
     });
     if (partition.isr.size() < rules.minInSync && successor != partition.eligibleLeaders.end())
       Elections::lead(partition, *successor, {*successor});
   };
-  return elections.change(isLedAlone, handOver);
+  return elections.change(isLedThere, handOver);
 }
 
 }  // namespace mq::controller

@@ -1,4 +1,4 @@
-// Brokers that reach the controller but no other broker, as behind a wrong firewall rule. Their heartbeats are
+// Brokers that reach the controller but not the other brokers, as behind a wrong firewall rule. Their heartbeats are
 // regular, so only the ISRs show it. Pure.
 #pragma once
 #include <set>
@@ -8,11 +8,11 @@
 
 namespace mq::controller {
 
-// Those that run, are out of sync with a running leader, and share no ISR with another broker. One that has just
-// started is among them too.
+// Those that run, are out of sync with a running leader, and share no ISR with the largest group of brokers. One that
+// has just started is among them too.
 std::set<NodeId> cutOffBrokers(const metadata::Image& image);
 
-// Where such a leader has too few in-sync replicas, an eligible one that is in sync with another broker takes over. As
+// Where such a leader has too few in-sync replicas, an eligible one of a larger group takes over. As
 // in any failover, it lacks the records that were not committed.
 std::vector<metadata::Record> withoutCutOffLeaders(const Now& now, const Elections& elections,
                                                    const std::set<NodeId>& brokers);
