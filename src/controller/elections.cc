@@ -186,7 +186,9 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
   partition.replicas = target;
   partition.adding.clear();
   partition.removing.clear();
-  partition.moveGoal = metadata::MoveGoal::none;
+  // An operator's move chooses all brokers of the partition.
+  if (std::exchange(partition.moveGoal, metadata::MoveGoal::none) == metadata::MoveGoal::none)
+    partition.substitutes.clear();
   PartitionRules fewer = rules;
   fewer.minInSync = std::min(rules.minInSync, target.size());
   setInSync(partition, partition.isr, fewer);

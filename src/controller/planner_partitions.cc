@@ -366,8 +366,6 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     next.adding = adding;
     next.removing = removing;
     next.moveGoal = adding.empty() ? metadata::MoveGoal::none : goal;
-    // An operator who only reorders the replicas, as to choose the leader, has not chosen their brokers.
-    if (goal == metadata::MoveGoal::none && (!adding.empty() || !removing.empty())) next.substitutes.clear();
     if (goal != metadata::MoveGoal::none)
       for (const NodeId node : added)
         if (isSubstitute(now.image, next, node)) next.substitutes.push_back(node);
