@@ -83,15 +83,18 @@ std::vector<config::Entry> topicEntries(const Context& context, const metadata::
   const controller::TopicShape shape = controller::shapeOf(context.image(), topic);
   std::vector<config::Entry> entries =
       enforcedTopicConfigs(context, shape.configs, static_cast<size_t>(shape.replicas));
+  if (!controller::hasLimits(context.image())) return entries;
   const metadata::ConfigsRef given = context.image().configs(controller::boundsOf(topic.id));
-  if (given->empty()) return entries;
   const controller::TopicLimits limits(context.image(), describedTopicDefaults(context));
   for (const auto& [name, bound] : limits.storedBounds(shape)) {
     const auto entry = std::ranges::find(entries, name, &config::Entry::name);
-    if (entry == entries.end() || entry->synonyms.empty() || !given->contains(name) || given->at(name) != bound)
-      continue;
-    entry->source = entry->synonyms.front().source = config::Source::dynamicDefaultBroker;
-    entry->synonyms.front().name = controller::kLimitSynonym;
+    if (entry == entries.end() || entry->synonyms.empty()) continue;
+    // The first synonym is the topic's own value, and the second stands for what remains if that is removed.
+    entry->synonyms.insert(entry->synonyms.begin() + 1,
+                           {controller::kLimitSynonym, bound, config::Source::dynamicDefaultBroker, ""});
+    if (!given->contains(name) || given->at(name) != bound) continue;
+    entry->synonyms.erase(entry->synonyms.begin());
+    entry->source = config::Source::dynamicDefaultBroker;
   }
   return entries;
 }

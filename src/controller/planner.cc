@@ -599,8 +599,8 @@ bool mayDeleteMore(const std::string& key, std::string_view was, std::string_vie
   return static_cast<uint64_t>(after) < static_cast<uint64_t>(before);
 }
 
-// Returns the settings to store. A setting whose default is not allowed stays if a replacement omits it. Its removal
-// stores the bound that a new topic would get, unless that may delete records. Tools remove all that they do not know.
+// Returns the settings to store. The removal of a setting whose default is not allowed, also by a replacement, stores
+// the bound that a new topic would get, unless that may delete records. Tools remove all that they do not know.
 Result<config::Overrides> withinLimits(TopicLimits& limits, bool isReplacement, const TopicShape& before,
                                        config::Overrides next) {
   TopicShape anew{before.name, before.partitions, before.replicas, next};
@@ -608,7 +608,8 @@ Result<config::Overrides> withinLimits(TopicLimits& limits, bool isReplacement, 
   for (const auto& [key, value] : limits.storedBounds(before)) {
     const auto bound = anew.configs.find(key);
     if (!isReplacement && bound == anew.configs.end()) continue;
-    next.try_emplace(key, isReplacement || mayDeleteMore(key, value, bound->second) ? value : bound->second);
+    next.try_emplace(key,
+                     bound == anew.configs.end() || mayDeleteMore(key, value, bound->second) ? value : bound->second);
   }
   if (auto ok = limits.check(&before, {before.name, before.partitions, before.replicas, next}); !ok)
     return ok.failure();

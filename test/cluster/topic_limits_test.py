@@ -94,6 +94,11 @@ def test_a_bound_is_no_setting_of_the_topic_until_somebody_sets_it():
         node.mq("topic", "restore", "shop.a")
         assert own() == {"retention.ms"}
 
+        node.mq("topic", "clone", "shop.a", "unlimited")
+        assert node.mq("config", "get", "-t", "unlimited", "retention.bytes").stdout == f"{50 << 30}\n"
+        node.mq("config", "set", "-t", "shop.a", "retention.bytes=1M", "--yes")
+        assert client.call("AlterConfigs", 0, resources=[replacement]).responses[0].errorCode == 0 and own() == {"retention.ms"}
+
         declared = SHOP + topic("shop.a", "config = { retention.ms = '2h', retention.bytes = '50G' }")
         apply(node, declared)
         assert own() == {"retention.ms", "retention.bytes"} and apply(node, declared, "--dry-run").stdout == ""

@@ -4,6 +4,7 @@
 #include "cli/client/partition_sizes.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
+#include "controller/topic_limits.h"
 #include "wire/describe_configs_request.h"
 #include "wire/describe_configs_response.h"
 #include "wire/list_partition_reassignments_request.h"
@@ -71,7 +72,7 @@ std::optional<TopicLayout> findLayout(Client& client, const std::string& topic, 
   }
   using Request = wire::DescribeConfigsRequest;
   if (client.versionOf<Request>() < 0) return layout;
-  Request request;
+  Request request{.includeSynonyms = true};
   request.resources.push_back(
       {.resourceType = kTopicResource, .resourceName = topic, .configurationKeys = std::nullopt});
   for (auto response = client.call(request); const auto& result : response.results) {
@@ -79,7 +80,8 @@ std::optional<TopicLayout> findLayout(Client& client, const std::string& topic, 
     for (const auto& config : result.configs) {
       if (!config.value) continue;
       layout.settings[config.name] = *config.value;
-      if (config.configSource == kSetOnTopic) layout.ownSettings.insert(config.name);
+      const bool isBound = !config.synonyms.empty() && config.synonyms.front().name == controller::kLimitSynonym;
+      if (config.configSource == kSetOnTopic || isBound) layout.ownSettings.insert(config.name);
     }
   }
   return layout;
