@@ -119,6 +119,7 @@ Reply answerRemoval(Call& call) {
   bool isBusy = std::ranges::any_of(context.disks().keptLogs(), [&](const storage::KeptLogInfo& log) {
     return !context.image().keptTopic(log.id.topic) && !context.image().topic(log.id.topic);
   });
+  for (const TopicId& topic : context.disks().openTopics()) isBusy |= context.image().wasDeleted(topic);
   std::vector<std::string> unknown;
   ErasedEnds led;
   for (const ErasedReplica& one : replicas) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -130,6 +131,7 @@ class Disks {
 
   // The logs of deleted topics (kept_folder.h), on the disks that are online.
   std::vector<KeptLogInfo> keptLogs() const;
+  std::set<TopicId> openTopics() const;  // also those whose logs are on their way to kept/
   // Recovers the topic's kept logs. With `spares`, none of them is evicted for a minute.
   kj::Promise<std::vector<KeptCopy>> inspectKept(TopicId topic, bool spares);
   // Resolves when the space is free, or the disk has failed. A log that is spared is not evicted. An unproven one moves

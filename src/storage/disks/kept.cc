@@ -100,6 +100,15 @@ Co<void> Disks::State::keepRenamed(NameOf nameOf) {
 }
 
 std::vector<KeptLogInfo> Disks::keptLogs() const { return state_->keptLogs(); }
+
+std::set<TopicId> Disks::openTopics() const {
+  std::set<TopicId> topics;
+  for (const auto& disk : state_->disks)
+    if (isUsable(*disk))
+      for (const auto& [name, log] : disk->directory->open) topics.insert(log.topic);
+  return topics;
+}
+
 kj::Promise<void> Disks::keepRenamed(NameOf nameOf) { return state_->keepRenamed(std::move(nameOf)); }
 
 kj::Promise<std::vector<KeptCopy>> Disks::inspectKept(TopicId topic, bool spares) {
