@@ -91,8 +91,10 @@ class StorageModule final : public Module {
     co_await node_.disks->settleUnknown([this](const TopicIdPartition& id, bool isListed) {
       const metadata::Image& image = *node_.controller->image();
       const metadata::Partition* partition = image.partition(id);
-      // A replica that was not opened from these files has them under another name.
-      if (partition != nullptr && std::ranges::count(partition->replicas, node_.id) > 0)
+      // A replica that was not opened from these files has them under another name. If its topic was restored under
+      // that name since join(), the replica is copied again.
+      if (partition != nullptr && std::ranges::count(partition->replicas, node_.id) > 0 &&
+          (!isListed || partition->leader == node_.id || image.topic(id.topic)->formerNames.empty()))
         return storage::Removal::unproven;
       return replica::removalOf(image, node_.id, id, guard_->isContinued(), isListed);
     });
