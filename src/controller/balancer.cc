@@ -293,6 +293,16 @@ BalanceStatus Balancer::statusOf(const Round& round) const {
   if (const auto nodes = stricterBalanceModes(*round.image, round.settings.topicDefaults.balanceMode); !nodes.empty())
     status.notes.push_back({.text = fmt::format("the strictest balance.mode applies; see the settings of node {}",
                                                 fmt::join(nodes, ", "))});
+  for (const NodeId node : nodesWithRecordedSettings(*round.image)) {
+    const metadata::ConfigsRef file = round.image->configs(nodeFileOf(node));
+    if (round.input.mode == config::BalanceMode::off || !file->contains("balance.mode") ||
+        file->at("balance.mode") != "off")
+      continue;
+    status.notes.push_back(
+        {.text = fmt::format(
+             "a dynamic balance.mode overrules off in the file of node {}; see: mq config list --all-brokers", node)});
+    break;
+  }
   std::erase_if(status.moves, [&](const BalanceStatus::Move& move) {
     const metadata::TopicRef topic = committed_->topic(move.partition.topic);
     const metadata::Partition* partition = topic ? topic->partition(move.partition.partition) : nullptr;

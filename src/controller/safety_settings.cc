@@ -20,11 +20,8 @@ std::map<NodeId, SafetySettings> safetyByNode(const metadata::Image& image) {
     values.try_emplace("balance.mode", "on");
     for (const std::string& broker : {std::string(), file.name}) {
       const metadata::ConfigsRef dynamic = image.configs({metadata::ResourceType::broker, broker});
-      for (auto& [name, value] : values) {
-        // Raising cluster.version stores a mode for all brokers, which must not undo a later `off` in a file.
-        if (broker.empty() && name == "balance.mode" && value == "off") continue;
+      for (auto& [name, value] : values)
         if (auto found = dynamic->find(name); found != dynamic->end()) value = found->second;
-      }
     }
     nodes[node] = safetyOf(config::resolveTopic({}, values));
   }

@@ -83,12 +83,12 @@ def test_one_setting_stops_the_moves_and_the_status_becomes_a_preview():
 def test_off_in_one_file_stops_the_moves_and_a_delay_for_one_broker_is_refused():
     with Quorum(1, *QUICK, brokers=4) as cluster:
         slow_repair(cluster, 4)
-        set_all(cluster, "balance.mode=on")
         own = cluster.add(6, "--set=balance.mode=off")
         assert eventually(lambda: holders(cluster, "t") == {2, 3, 4}, WITHIN), notes(cluster)
         assert "settings of node 6" in notes(cluster) and cluster[2].mq("config", "get", "-t", "t", "balance.mode").stdout == "off\n"
         cluster.mq("config", "set", "--broker", "6", "balance.mode=repair")
         assert eventually(lambda: "1 moving" in notes(cluster), WITHIN), notes(cluster)
+        assert "overrules off in the file of node 6" in notes(cluster)
 
         assert "balance.repair.after.ms takes effect only on controllers" in own.log_path.read_text()
         for setting in "balance.repair.after.ms=1h", "log.restore.window.ms=0":
