@@ -1,6 +1,7 @@
 mq_sim_sources = files(
   'queue_stories.cc', 'share_clients.cc', 'work_queue.cc',
   'availability.cc', 'bad_bytes.cc', 'balancing.cc', 'cascades.cc', 'monitor.cc',
+  'balance_copies.cc', 'balance_disks.cc', 'balance_moves.cc',
   'disk_caps.cc', 'disk_faults.cc', 'disk_operator.cc',
   'answers.cc', 'cluster_client.cc', 'fleet.cc', 'group_history.cc', 'group_members.cc', 'half_done.cc', 'history.cc', 'kafka_client.cc',
   'last_epoch.cc', 'main.cc', 'many_seeds.cc', 'old_age.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
