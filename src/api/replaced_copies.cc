@@ -53,12 +53,13 @@ class ReplacedCopies {
   Co<void> compareOn(storage::DiskStatus disk) {
     Shard& shard = context_.shard();
     FileSystem& files = shard.files();
+    const std::string quarantine = fmt::format("{}/{}", disk.path, storage::kQuarantineDirectory);
     const auto list = [&files, root = disk.path] { return storage::listQuarantine(files, root); };
     const std::vector<storage::QuarantineEntry> entries = co_await shard.run(Pool::read, list, disk.index);
     for (const storage::QuarantineEntry& entry : entries) {
       if (entry.kind != storage::QuarantineEntry::Kind::unassigned || !storage::looksLikePartition(entry.partition))
         continue;
-      const std::string path = fmt::format("{}/{}/{}", disk.path, storage::kQuarantineDirectory, entry.name);
+      const std::string path = fmt::format("{}/{}", quarantine, entry.name);
       const auto read = [&files, path] { return storage::readSetAsideEnd(files, path); };
       if (!ends_.contains(path)) {
         const std::optional<storage::SetAsideEnd> end = co_await shard.run(Pool::background, read, disk.index);
@@ -69,9 +70,11 @@ class ReplacedCopies {
       const bool isCovered = co_await askLeader({end->topic, storage::partitionNamed(entry.partition).partition}, *end);
       if (!isCovered) continue;
       ends_.erase(path);
-      const auto remove = [&files, path, end] {  // the name may be in use again
-        return storage::readSetAsideEnd(files, path) == end &&
-               storage::removeOwnDirectory(files, path, storage::isPartitionFile);
+      const auto remove = [&files, quarantine, path, end] {
+        if (storage::readSetAsideEnd(files, path) != end) return false;  // the name is in use again
+        if (!storage::removeOwnDirectory(files, path, storage::isPartitionFile)) return false;
+        files.syncDirectory(quarantine);  // a power loss could bring back a part that cannot be compared
+        return true;
       };
       const bool isRemoved = co_await shard.run(Pool::background, remove, disk.index);
       if (isRemoved)
