@@ -37,6 +37,15 @@ Reply answerCovered(Call& call) {
 
 constexpr Route kReplacedCopyRoutes[] = {{.name = kCoversRoute, .handle = answerCovered}};
 
+// quarantine/replaced has a line for each replaced copy that the leader has not confirmed yet, so that a restart does
+// not forget it. The file is absent if there is none. A line that matches no copy has no effect.
+constexpr std::string_view kUnconfirmedFile = "replaced";
+
+std::string unconfirmedLine(const TopicIdPartition& id, storage::EpochBoundary last) {
+  return fmt::format("topic {} partition {} epoch {} end {}\n", id.topic.toString(), id.partition, last.epoch.value(),
+                     last.end.value());
+}
+
 class ReplacedCopies {
  public:
   explicit ReplacedCopies(Service& service) : service_(service), context_(service.context()) {}
@@ -56,6 +65,10 @@ class ReplacedCopies {
     const std::string quarantine = fmt::format("{}/{}", disk.path, storage::kQuarantineDirectory);
     const auto list = [&files, root = disk.path] { return storage::listQuarantine(files, root); };
     const std::vector<storage::QuarantineEntry> entries = co_await shard.run(Pool::read, list, disk.index);
+    const std::string listPath = fmt::format("{}/{}", quarantine, kUnconfirmedFile);
+    const auto load = [&files, listPath] { return files.exists(listPath) ? files.readFile(listPath, 1_GiB) : ""; };
+    const std::string listed = co_await shard.run(Pool::read, load, disk.index);
+    std::string unconfirmed;
     for (const storage::QuarantineEntry& entry : entries) {
       if (entry.kind != storage::QuarantineEntry::Kind::unassigned || !storage::looksLikePartition(entry.partition))
         continue;
@@ -67,8 +80,14 @@ class ReplacedCopies {
       }
       const std::optional<storage::SetAsideEnd> end = ends_.at(path);
       if (!end) continue;
-      const bool isCovered = co_await askLeader({end->topic, storage::partitionNamed(entry.partition).partition}, *end);
-      if (!isCovered) continue;
+      const TopicIdPartition id{end->topic, storage::partitionNamed(entry.partition).partition};
+      const std::string line = unconfirmedLine(id, end->last);
+      if (!replaced_.contains(id) && !listed.contains(line)) continue;
+      const bool isCovered = co_await askLeader(id, *end);
+      if (!isCovered) {
+        unconfirmed += line;
+        continue;
+      }
       ends_.erase(path);
       const auto remove = [&files, quarantine, path, end] {
         if (storage::readSetAsideEnd(files, path) != end) return false;  // the name is in use again
@@ -81,12 +100,16 @@ class ReplacedCopies {
         shard.log().info("records-set-aside", "{} is deleted, because the partition's leader has all its records",
                          path);
     }
+    const auto store = [&files, listPath, unconfirmed] {
+      unconfirmed.empty() ? storage::removeUnlessGone(files, listPath) : files.replaceFile(listPath, unconfirmed);
+    };
+    if (unconfirmed != listed) co_await shard.run(Pool::sync, store, disk.index);
   }
 
  private:
   Co<bool> askLeader(TopicIdPartition id, storage::SetAsideEnd copy) {
     const metadata::Partition* partition = context_.image().partition(id);
-    if (!replaced_.contains(id) || partition == nullptr || partition->leader == kNoNode ||
+    if (partition == nullptr || partition->leader == kNoNode ||
         partition->isr.size() < std::min<size_t>(2, partition->replicationFactor()))
       co_return false;
     const Json arguments = {{"topic_id", id.topic.toString()},
