@@ -12,6 +12,8 @@ import planting
 
 ROUND, CLOCKS = "src/controller/balance_round.cc", "src/controller/balance_clocks.cc"
 LAYOUT, GROWTH = "src/controller/replica_layout.cc", "src/controller/partition_growth.cc"
+BALANCER, CUT_OFF = "src/controller/balancer.cc", "src/controller/cut_off_brokers.cc"
+COPIES, COVERS = "src/api/replaced_copies.cc", "src/replica/partition_health.cc"
 
 FAULTS = {
     "seeds: no delay": (CLOCKS, "drainedDelay() : times.delay", "drainedDelay() : times.delay / 10"),
@@ -22,6 +24,17 @@ FAULTS = {
     "seeds: a drained broker is a target": (ROUND, "!broker.isSpared && broker.isSettled", "broker.isSettled"),
     "seeds: a move loses a rack": (LAYOUT, "return rackOf(move.from) == rackOf(move.to) ||", "return move.from != move.to ||"),
     "seeds: a survivor is filled": (LAYOUT, "return fitsOnDisk && !isAbove(node, percent, partition.bytes);", "return fitsOnDisk || percent > 0;"),
+    "seeds: a runaway topic spreads": (ROUND, "partition.bytes + gainOf(partition) +", "partition.bytes +"),
+    "seeds: a topic that refuses writes spreads": (GROWTH, "beforePause_ = perDay_;", "perDay_ = 0;"),
+    "seeds: a rack stays lost": (ROUND, "if (state.substitutes.empty() ||", "if (!state.substitutes.empty() ||"),
+    "seeds: a broker's mode is ignored": (BALANCER, "enforcedTopicDefaults(settings.topicDefaults, image)", "settings.topicDefaults"),
+    "seeds: a cut-off leader stays": (CUT_OFF, "partition.isr.size() < rules.minInSync", "partition.isr.size() > rules.minInSync"),
+    "seeds: a cut-off broker is a target": (ROUND, " && !broker.isCutOff", ""),
+    "seeds: a replaced copy stays": (COPIES, "if (!isCovered) {", "if (!line.empty()) {"),
+    "seeds: a restart forgets a replaced copy": (COPIES, " && !listed.contains(line)", ""),
+    "seeds: a deletion is not synced": (COPIES, "files.syncDirectory(quarantine);", ""),
+    "seeds: a copy is deleted against the answer": (COPIES, 'answer && answer->value("is_covered", false)', "answer.has_value()"),
+    "seeds: a longer log covers a copy": (COVERS, "hasEpoch && log_->epochEnd(last.epoch).end >= last.end", "log_->end() >= last.end"),
     "unit: a restart puts off a repair": (CLOCKS, "now - outageBegan_ >= times.round()", "now >= outageBegan_"),
     "unit: moves never end": (ROUND, "2 * partition.weight() > brokers_", "0 > brokers_"),
     "unit: spread ignores the leaders": (ROUND, "OfferRank(share, forLeaders,", "OfferRank(share, forLeaders / 2,"),
