@@ -80,6 +80,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   if (wasLeader) leaderCompacted_ = storage::kNothingCompacted;
   setPolicyKeepFrom(isNews ? Offset(0) : policyKeepFrom_);
   isDiverged_ = std::ranges::count(assignment.diverged, self_) > 0;
+  if (log_->sizeBytes() == 0 && log_->start() == log_->end()) emptyIn_ = assignment.leaderEpoch;
   if (!isFollower()) log_->limitLastEpoch(leaderEpoch_);  // a follower compares that batch with its leader's
   // Fetching that batch again could bring a diverged replica into the ISR before it has set the batch aside.
   if (isFollower() && isDiverged_) log_->confirmLastBatch();

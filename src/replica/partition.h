@@ -439,7 +439,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   bool hasFailedToTruncate_ = false;
   size_t inSyncCount_ = 0;
   bool isCutOff_ = false;
-  bool isDiverged_ = false;  // see metadata::Partition::diverged
+  bool isDiverged_ = false;               // see metadata::Partition::diverged
+  LeaderEpoch emptyIn_ = kNoLeaderEpoch;  // the last epoch in which the log had no records
   config::TopicSettings settings_;
 
   // Tiered storage.

@@ -253,11 +253,13 @@ void FollowerRole::followStart() {
 
 // What becomes of the records from this offset on. Those that either replica has deleted are no loss.
 storage::Removed FollowerRole::fateOf(Offset from) {
+  // A broker that gets a partition back is still marked, but has all its records from this leader.
+  const bool isDiverged = replica_.isDiverged_ && replica_.emptyIn_ != replica_.leaderEpoch_;
   // The leader of a diverged replica may have deleted other records with the same offsets.
-  from = replica_.isDiverged_ && from <= leaderStart_ ? log().start() : std::max({from, leaderStart_, log().start()});
+  from = isDiverged && from <= leaderStart_ ? log().start() : std::max({from, leaderStart_, log().start()});
   from = std::max(from, replica_.hidden_.deletedEnd());
   // The high watermark of a replica may lag. Only a leader with all committed records proves the rest uncommitted.
-  const Offset committedEnd = replica_.isDiverged_ ? log().end() : replica_.highWatermark_;
+  const Offset committedEnd = isDiverged ? log().end() : replica_.highWatermark_;
   if (from >= committedEnd) return storage::Removed::discard;
   if (committedEnd <= leaderStart_) {
     shard_.log().info("offsets-deleted",

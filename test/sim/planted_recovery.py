@@ -13,7 +13,7 @@ FAULTS = {
         "src/storage/log_directory_partitions.cc", "if (how > Removal::moved)",
         "if (how == Removal::damaged)"),
     "proof: a stored high watermark shows what was not acknowledged": (
-        "src/replica/partition_follower.cc", "replica_.isDiverged_ ? log().end() : ", ""),
+        "src/replica/partition_follower.cc", "isDiverged ? log().end() : ", ""),
     "proof: retention follows the wall clock": ("src/storage/log_start.cc", "log_.home->wall.now()", "log_.home->shard.wallNow()"),
     "time: a broker accepts older metadata": ("src/broker/rollback_guard.cc", "if (lineage == controller::Lineage::rolledBack)", "if (false)"),
     "time: all recoveries skip to the same producer id": (
