@@ -367,8 +367,8 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     next.removing = removing;
     next.moveGoal = adding.empty() ? metadata::MoveGoal::none : goal;
     if (goal != metadata::MoveGoal::none)
-      for (const NodeId node : added)
-        if (isSubstitute(now.image, next, node)) next.substitutes.push_back(node);
+      for (const NodeId node : adding)
+        if (!has(next.substitutes, node) && isSubstitute(now.image, next, node)) next.substitutes.push_back(node);
     Elections::setInSync(next, isr, rules);
     if (next.leader != kNoNode && !has(all, next.leader)) Elections::setLeader(next, kNoNode);
     Elections::elect(next, alive, rules);
