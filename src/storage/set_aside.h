@@ -4,6 +4,7 @@
 //   quarantine/truncated/<topic>-<partition>/<first offset>-<end>/   records that were cut from a log
 //   quarantine/<topic>-<partition>[.N]/ with a file `set-aside`      a replica that was taken from the node
 //   quarantine/<topic>-<partition>[.N]/ without it                   a damaged replica, or one of an older release
+//   quarantine/replaced                                              the copies that wait for such a confirmation
 //
 // The files are ordinary segments, so `mq log dump` reads them. All functions block.
 #pragma once
