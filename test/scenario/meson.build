@@ -24,7 +24,7 @@ endforeach
 
 transactions_scenario = executable('transactions_scenario', 'transactions_scenario.cc', link_with: scenario_lib, cpp_args: '-O0',
   dependencies: [unoptimized_pch_dep, coordinator_dep, wire_dep, metadata_dep])
-foreach name : ['producer-ids', 'classic', 'epochs', 'waiting', 'time', 'restart', 'administration', 'last_epoch',
+foreach name : ['producer-ids', 'classic', 'epochs', 'waiting', 'time', 'restart', 'restores', 'administration', 'last_epoch',
               'refused_writes']
   test('scenario transactions ' + name, transactions_scenario, args: files('transactions' / name + '.txt'), suite: 'scenario')
 endforeach

@@ -816,19 +816,19 @@ declare namespace Api {
     }
     "POST /brokers/{broker}/decommission": {
       arguments: { broker: number; dry_run?: boolean; };
-      result: { dry_run: boolean; replicas: number; state: "moving" | "empty" | "removed"; summary: MoveSummary | null; voter: boolean; };
+      result: { dry_run: boolean; replicas: number; state: "moving" | "empty" | "removed"; summary: MoveSummary | null; voter: boolean; warnings?: List<string>; };
     }
     "POST /brokers/{broker}/disks/balance": {
       arguments: { broker: number; dry_run?: boolean; previewed?: List<{ partition: number; path: string; to: string; topic: string; }>; rate?: number; };
-      result: { dry_run: boolean; moves: List<DiskMove>; };
+      result: { dry_run: boolean; moves: List<DiskMove>; warnings?: List<string>; };
     }
     "POST /brokers/{broker}/disks/cancel": {
       arguments: { broker: number; dry_run?: boolean; };
-      result: { dry_run: boolean; moves: List<DiskMove>; };
+      result: { dry_run: boolean; moves: List<DiskMove>; warnings?: List<string>; };
     }
     "POST /brokers/{broker}/disks/drain": {
       arguments: { broker: number; dry_run?: boolean; path: string; previewed?: List<{ partition: number; path: string; to: string; topic: string; }>; rate?: number; };
-      result: { dry_run: boolean; moves: List<DiskMove>; };
+      result: { dry_run: boolean; moves: List<DiskMove>; warnings?: List<string>; };
     }
     "POST /brokers/{broker}/disks/forget": {
       arguments: { broker: number; dry_run?: boolean; lose?: List<string>; path: string; };
@@ -940,11 +940,11 @@ declare namespace Api {
     }
     "DELETE /deleted/{topic}": {
       arguments: { topic: string; id?: string; seen?: string; dry_run?: boolean; };
-      result: { dry_run: boolean; items: List<Erased>; seen?: string; };
+      result: { dry_run: boolean; items: List<Erased>; seen?: string; warnings?: List<string>; };
     }
     "POST /deleted/{topic}/restore": {
-      arguments: { topic: string; dry_run?: boolean; as?: string; id?: string; if_deleted?: boolean; keep_all?: boolean; partial?: boolean; seen?: string; since_ms?: number; };
-      result: { complete: boolean; dry_run: boolean; groups_without_offsets?: List<string>; id: string; kind: "topic" | "records"; partitions: List<RestoredPartition>; readers?: List<string> | null; seen?: string; topic: string; warnings?: List<string>; };
+      arguments: { topic: string; dry_run?: boolean; as?: string; id?: string; if_deleted?: boolean; keep_all?: boolean; partial?: boolean; replace?: boolean; seen?: string; since_ms?: number; whole_topic?: boolean; };
+      result: { complete: boolean; dry_run: boolean; groups_without_offsets?: List<string>; id: string; kind: "topic" | "records"; partitions: List<RestoredPartition>; readers?: List<string> | null; replaced_id?: string; seen?: string; topic: string; warnings?: List<string>; };
     }
     "GET /disks": {
       arguments: { broker?: number; };
@@ -1058,6 +1058,10 @@ declare namespace Api {
       arguments: {  };
       result: { brokers_down: List<number>; conditions: List<Condition>; healthy: boolean; offline: number; offline_partitions: List<UnhealthyPartition>; unavailable_brokers: List<number>; under_min_isr: number; under_min_isr_partitions: List<UnhealthyPartition>; under_replicated: number; under_replicated_partitions: List<UnhealthyPartition>; };
     }
+    "GET /kept-copies": {
+      arguments: { broker?: List<number>; };
+      result: { refusal: string | null; warnings: List<string>; };
+    }
     "POST /leaders/elect": {
       arguments: { dry_run?: boolean; all?: boolean; partitions?: List<PartitionChoice>; unclean?: boolean; };
       result: { dry_run: boolean; elected: List<ElectedPartition>; failed: List<UnelectedPartition>; };
@@ -1164,7 +1168,7 @@ declare namespace Api {
     }
     "GET /restore-window": {
       arguments: { topic?: List<string>; trim?: boolean; };
-      result: { reason: string | null; restorable_ms: number; };
+      result: { caveat?: string; reason: string | null; restorable_ms: number; };
     }
     "GET /session": {
       arguments: {  };
