@@ -34,7 +34,7 @@ class LogStart {
   kj::Promise<Result<Offset>> deleteRecordsTo(Offset offset);
   void limitRetention(RetentionOwner owner, RetentionLimits limits) { limits_[static_cast<size_t>(owner)] = limits; }
   void setHiddenEnd(Offset end) { hiddenEnd_ = end; }
-  Offset hiddenEnd() const { return hiddenEnd_; }
+  Offset hiddenEnd() const { return hiddenEnd_ > start_ ? hiddenEnd_ : Offset(0); }  // 0: none of them is left
   void enforceRetention();
   RetentionRules retentionRules() const;
   bool isStalled() const;
