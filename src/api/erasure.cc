@@ -51,6 +51,10 @@ constexpr size_t kRemainsNamed = 5;
 
 using ErasedEnds = std::map<int32_t, int64_t>;  // by partition
 
+std::string objectsRemain(std::string_view owner) {
+  return fmt::format("the tiered store may still have objects of {} (mq tier status)", owner);
+}
+
 // --- one broker
 
 struct ErasedReplica {
@@ -58,7 +62,6 @@ struct ErasedReplica {
   bool isOnline = false, isLeader = false;
   Offset below{0};
   bool hasFiles = false, hasObjects = false;  // with only erased records
-  bool isStoreFailing = false;
   std::vector<OffsetRange> mixed = {};
 };
 
@@ -74,7 +77,6 @@ ErasedReplica eraseReplica(replica::Partition& replica, const tier::TieredPartit
   if (!erased.isLeader || below == Offset(0) || !replica.settings().remoteStorage) return erased;
   erased.hasObjects = tiered == nullptr || !tiered->hasRemovedBelow(below);
   if (tiered == nullptr) return erased;
-  erased.isStoreFailing = tiered->status().isFailing;
   for (const tier::ObjectEntry& object : tiered->objects()) note(object.offsets, object.bytes);
   return erased;
 }
@@ -125,7 +127,7 @@ Reply answerRemoval(Call& call) {
   for (const ErasedReplica& one : replicas) {
     if (!one.isOnline)
       unknown.push_back(fmt::format("partition {} is offline on broker {}", one.partition, context.node()));
-    isBusy |= one.hasFiles || (one.hasObjects && !one.isStoreFailing);
+    isBusy |= one.hasFiles || one.hasObjects;
     if (one.isLeader) led[one.partition] = one.below.value();
   }
   for (const storage::DiskStatus& disk : context.disks().status())
@@ -157,9 +159,7 @@ Reply answerRemains(Call& call) {
   for (const ErasedReplica& one : replicas) {
     if (one.below > Offset(0)) topic.ends[one.partition] = one.below;
     for (const auto& [first, end] : one.mixed) remains.mixed.push_back({one.partition, first, one.below, end});
-    if (one.hasObjects)
-      remains.ending.push_back(
-          fmt::format("the tiered store may still have objects of partition {} (see: mq tier status)", one.partition));
+    if (one.hasObjects) remains.ending.push_back(objectsRemain(fmt::format("partition {}", one.partition)));
   }
   for (const storage::MoveStatus& move : context.disks().moves())
     if (!move.failure && move.id.topic == topicIdArgument(call) && topic.ends.contains(move.id.partition))
@@ -190,7 +190,7 @@ Co<std::vector<std::string>> awaitRemovals(Call& call, Json& arguments, std::set
     const std::vector<BrokerReply> replies = co_await call.askBrokers(kRemovalRoute, arguments, kRemovalPollTimeout);
     const bool awaitsStore = hasTieredObjects(call.context.image(), arguments.at("topic").get<std::string>());
     std::vector<std::string> gaps;
-    if (awaitsStore) gaps.emplace_back("the tiered store still has objects of the deleted topic (see: mq tier status)");
+    if (awaitsStore) gaps.push_back(objectsRemain("the deleted topic"));
     bool isBusy = awaitsStore;
     ErasedEnds ends;
     silent.clear();

@@ -445,7 +445,7 @@ class ServerProperties {
                                      ignoredKeyText(key)));
       } else if (key.starts_with("confluent.balancer.") || key.starts_with("cruise.control.") ||
                  (key == "metric.reporters" && property.value.contains("cruisecontrol"))) {
-        file_.ignored.push_back(quoted(key) + " (mq moves replicas by itself unless balance.mode is off)");
+        file_.ignored.push_back(quoted(key) + " (the controller moves replicas by itself unless balance.mode is off)");
       } else if (key != "client.passwords" || !left_.contains("client.users")) {
         file_.ignored.push_back(property.line >= kFirstVariableLine ? where(property)
                                 : isUnlimitedQueue                  ? key

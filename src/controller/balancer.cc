@@ -299,8 +299,8 @@ BalanceStatus Balancer::statusOf(const Round& round) const {
         file->at("balance.mode") != "off")
       continue;
     status.notes.push_back(
-        {.text = fmt::format(
-             "a dynamic balance.mode overrules off in the file of node {}; see: mq config list --all-brokers", node)});
+        {.text = fmt::format("a dynamic balance.mode overrules off in the file of node {}; unset it to stop the moves",
+                             node)});
     break;
   }
   std::erase_if(status.moves, [&](const BalanceStatus::Move& move) {

@@ -518,6 +518,8 @@ def test_an_adoption_beside_the_old_cluster():
         configure(new, "retention.ms=86400000")
         claim_as_health_says(old.start(), "has adopted objects")
         claim_as_health_says(new, "has run after")
+        new.mq("topic", "empty", "t", "--yes")
+        new.mq(*command_in(new.mq("topic", "erase-deleted", "t", "--yes", check=False).stderr).split()[1:], check=False)
 
 
 def test_deleted_topics_and_records():
@@ -538,6 +540,24 @@ def test_deleted_topics_and_records():
         pasted.append(node.mq("cluster", "events", "--kind", "topic-deleted", "-J").stdout)
         node.mq(*re.search(r"while 'mq ([^']+)'", pasted[-1])[1].split())
         erase_as_the_downgrade_says()
+
+
+def test_what_an_erasure_a_replacement_and_a_last_copy_suggest():
+    with disk_node(2, faults=False) as node, Reader(node.address) as sh:
+        sh.environment["MQ_BROKERS"] = node.address  # a broker's message has no address
+        sh.follow("mq topic restore", 2)
+        node.mq("produce", "t", "--create", input="a\nb\n")
+        node.mq("topic", "trim", "t", "--before", "1", "--yes")
+        sh.follow("mq topic erase-deleted t --yes", 6)
+        node.mq("topic", "erase-deleted", "t", "--yes")
+
+        node.mq("produce", "t", input="c\n")
+        disk = node.disks.holding("t-0").path
+        node.mq("topic", "delete", "t", "--yes")
+        assert eventually(lambda: any(node.disks.row(each)["kept"] for each in node.disks), 60)
+        restore = command_in(sh.run(f"mq disk drain 1 {disk}", 6)[1])
+        node.mq("topic", "create", "t")
+        sh(command_in(sh.run(f"{restore} t --replace")[1]) + " --as newer")
 
 
 def test_an_adoption_of_objects_that_a_deleted_topic_still_has():
@@ -569,7 +589,7 @@ def test_pointers_to_the_help_in_messages_about_damaged_nodes():
              "lost_commit.cc", "store_guard.cc", "disk_admin.cc", "disks.cc",
              "group_types.cc", "concerns.cc", "plan_directories.cc", "module_apply.cc", "access_guards.cc", "kafka_security.h",
              "undo.cc", "features.cc", "classic_member.cc", "accept_loss.cc", "partitions.cc", "identity.cc",
-             "identity_file.cc", "log_directory_journal.cc", "server_properties.cc"}
+             "identity_file.cc", "erasure.cc", "log_directory_journal.cc", "server_properties.cc"}
     with Reader() as sh:
         for path, source in sources().items():
             for _, text in texts(source) if path.name in files else ():

@@ -20,7 +20,7 @@ from support.records import Client, batch, crc32c, keyed
 from support.session import Cue, has_records, page_steps, run_session
 from support.tiered import DirectoryStore, create, fill, metric, wait_tiered
 from support.transactional import Producer, committed_offset, visible
-from support.wire import eventually
+from support.wire import eventually, read_metadata
 
 PRODUCE, LIST_OFFSETS, DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS, EXPLAIN = 0, 2, 29, 30, 31, 23001
 
@@ -309,6 +309,7 @@ def test_a_rewind_says_beforehand_that_it_takes_a_whole_compacted_partition():
         source.mq("produce", "t", "-K", "=", input="a=1\n")
         source.wait_in_sync("t", WITHIN, replicas=2)
         source[3].stop()
+        assert eventually(lambda: 3 not in read_metadata(source[2].port, [])[0], WITHIN)
         source.mq("produce", "t", "-K", "=", input="b=1\n")
         link(source, target, "t")
         source[2].kill()

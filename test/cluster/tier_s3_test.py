@@ -14,7 +14,7 @@ from support.node import MQ, Node
 from support.quorum import Quorum
 from support.s3 import CUT, SLOW_DOWN, Bucket, Response, error
 from support.tier_s3 import EARLIEST, EARLIEST_LOCAL, LATEST, TIERED, digest, flags, has_stored, is_only_remote, offset
-from support.tiered import STORAGE_ERROR, erase, rows, send
+from support.tiered import STORAGE_ERROR, erase, erase_partly, rows, send
 from support.wire import eventually
 
 
@@ -244,7 +244,7 @@ def test_failed_uploads_leave_no_copies_and_a_full_store_can_be_emptied():
         assert eventually(lambda: metric(node, "mq_tier_upload_errors") >= 6 and len(records_stored()) <= 2, 60, 0.2), records_stored()
         refuse("/")
         node.mq("topic", "delete", "t", "--yes")
-        erase(node, "t")
+        assert "the tiered store" in erase_partly(node, "t")  # the deletion ends with a write
         assert eventually(lambda: not records_stored(), 60, 0.2), node.log()
 
 

@@ -128,7 +128,8 @@ def test_doctor_sees_dedicated_controllers():
         assert found["disk-full"]["what"].startswith("controller 2:") and "cluster join 4" in found["rack-stops-quorum"]["todo"]
         assert "versions-mixed" not in found and "still accept plaintext" in cluster.mq("explain", "--all", check=False).stdout
         assert "broker.session.timeout.ms takes effect only on controllers" in cluster[4].log()
-        assert "only on the active controller" in cluster.mq("config", "set", "--broker", "4", "leader.hot.bytes.per.second=1000").stderr
+        refused = cluster.mq("config", "set", "--broker", "4", "leader.hot.bytes.per.second=1000", check=False)
+        assert refused.returncode == 1 and "the controller's value applies" in refused.stderr
         cluster.mq("cluster", "health", "--wait", "60")
 
 

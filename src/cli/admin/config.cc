@@ -151,10 +151,6 @@ int change(const Arguments& arguments, const SettingChanges& changes) {
   changeSettings(client, resource, changes, arguments.has("dry-run"));
   printChanges(resource.describe(), changes, arguments.has("dry-run"));
   if (resource.type == kTopicResource) warnIfLinkOverwrites(client, resource.name, changedKeys(changes));
-  for (const SettingChange& each : changes)
-    if (resource.type == kBrokerResource && !resource.name.empty() && each.value &&
-        each.key == "leader.hot.bytes.per.second")
-      printNote("warning: {} takes effect only on the active controller; set it with --all-brokers", each.key);
   return exitDone;
 }
 
