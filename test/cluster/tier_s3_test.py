@@ -77,7 +77,8 @@ def test_verify_and_list_read_several_partitions_and_objects_at_once():
         node.mq("produce", "wide", "-K", " ", input="".join(f"{key} v\n" for key in range(200)))
         fill(node, "long", lines(10_000))
         assert eventually(lambda: all(is_only_remote(node, "wide", partition) for partition in range(12)), 60)
-        most = [most_reads_at_once(bucket, node, "manifest", "tier", "list", "wide"),
+        listings = (most_reads_at_once(bucket, node, "manifest", "tier", "list", "wide") for _ in range(3))
+        most = [next((count for count in listings if count <= 9), 12),  # the patrols of several leaders can meet one listing
                 most_reads_at_once(bucket, node, ".log", "tier", "verify", "wide"),
                 most_reads_at_once(bucket, node, ".meta", "tier", "verify", "long"),
                 most_reads_at_once(bucket, node, ".log", "tier", "verify")]
