@@ -4,10 +4,12 @@
 #include <map>
 #include <set>
 
+#include "admin/fetch_slice.h"
 #include "admin/lookup.h"
 #include "api/kept_survey.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "record/batch.h"
 #include "replica/partitions.h"
 #include "storage/directory_files.h"
 #include "storage/disks.h"
@@ -20,18 +22,40 @@ namespace {
 constexpr std::string_view kCoversRoute = "quarantine.covered";
 constexpr Duration kQuarantineCheckedEvery = 1s, kComparisonPauseMax = 1min;
 
+// Whether the leader's first batch at or after the copy's last offset is of the copy's last epoch. The list of epochs
+// cannot show that: a replica that has copied a compacted log begins each epoch too late.
+Co<bool> continuesCopy(admin::Context& context, TopicIdPartition id, storage::EpochBoundary last) {
+  Shard& shard = context.shard();
+  const replica::Fetch request{.from = last.end - 1, .bytesMax = 1, .firstBatchWhole = true, .isCounted = false};
+  const replica::Fetched fetched = co_await admin::fetchSlice(context, id, request, shard.now() + kBrokerTimeout);
+  if (fetched.error != Error::none || !fetched.file) co_return false;
+  const auto compare = [file = fetched.file, position = fetched.position, length = fetched.length, last] {
+    Buffer stored(length);
+    stored.resize(file->read(position, stored));
+    const record::NextBatch next = record::nextBatch(stored);
+    if (next.kind != record::NextBatch::Kind::whole) return false;
+    const record::BatchView batch(next.batch);
+    return batch.crcOk() && batch.leaderEpoch() == last.epoch && batch.nextOffset() >= last.end;
+  };
+  auto comparing = shard.within(kBrokerTimeout, shard.run(Pool::read, compare, fetched.file->disk()));
+  co_return co_await comparing;
+}
+
 Reply answerCovered(Call& call) {
   const TopicIdPartition id{topicIdArgument(call), call.integer32("partition")};
   const storage::EpochBoundary last{LeaderEpoch(call.integer32("epoch")), Offset(call.integer("end"))};
-  const auto covers = [id, last, start = Offset(call.integer("start"))](replica::Partitions& partitions) {
+  const auto startOf = [id, from = Offset(call.integer("start"))](replica::Partitions& partitions) {
     const replica::Partition* replica = partitions.find(id);
-    // A trim may have given up damaged records, of which this is the last copy.
-    return replica != nullptr && replica->covers(last) &&
-           (replica->storedStart() <= start || replica->hidden().status().isStartByRetention);
+    return replica == nullptr ? std::nullopt : replica->startIfWholeFrom(from);
   };
-  auto pending = admin::onEachShard(call.context, &admin::Context::partitionsOf, covers);
+  auto pending = admin::onEachShard(call.context, &admin::Context::partitionsOf, startOf);
   bool isCovered = false;
-  for (auto& asking : pending) isCovered |= co_await asking;
+  for (auto& asking : pending) {
+    const std::optional<Offset> start = co_await asking;
+    if (!start) continue;
+    isCovered = last.end <= *start;
+    if (!isCovered) isCovered = co_await continuesCopy(call.context, id, last);
+  }
   co_return Json{{"is_covered", isCovered}};
 }
 

@@ -256,8 +256,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // every in-sync replica: whoever leads next does not show the records again.
   // With `patience`, the records are only hidden, if the controller agrees within that time.
   kj::Promise<Result<Offset>> deleteRecords(Offset before, std::optional<Duration> patience = std::nullopt);
-  // Of a leader: whether it has committed every record of another log that ends there, or retention has passed them.
-  bool covers(storage::EpochBoundary last) const;
+  // The stored start of an undamaged leader, if only retention has removed records at or after `from`.
+  std::optional<Offset> startIfWholeFrom(Offset from) const;
   HiddenRecords& hidden() { return hidden_; }
   const HiddenRecords& hidden() const { return hidden_; }
   metadata::Retention removingRetention() const;  // the present limits, or the former ones where they are larger

@@ -78,13 +78,11 @@ bool Partition::judgeContact(bool isQuorumSilent, bool reachesLeader) {
   return isCutOff && isLeader();
 }
 
-// A leader that began from a backup may be longer, but has its later records in a later epoch.
-bool Partition::covers(storage::EpochBoundary last) const {
-  if (!isLeader() || stopped_ || offlineReason() || isDamaged() || highWatermark_ < last.end) return false;
-  // For an epoch before all of its own, epochEnd() answers with the log start.
-  const bool hasEpoch = std::ranges::count(log_->epochs(), last.epoch, &storage::EpochStart::epoch) > 0;
-  if (hasEpoch && log_->epochEnd(last.epoch).end >= last.end) return true;
-  return last.end <= storedStart() && hidden_.status().isStartByRetention;
+// A trim may have given up damaged records, of which another log has the last copy.
+std::optional<Offset> Partition::startIfWholeFrom(Offset from) const {
+  if (!isLeader() || stopped_ || offlineReason() || isDamaged()) return std::nullopt;
+  if (storedStart() > from && !hidden_.status().isStartByRetention) return std::nullopt;
+  return storedStart();
 }
 
 kj::Promise<Result<Buffer>> Partition::copy(const CopyRequest& request) {

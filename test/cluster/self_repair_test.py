@@ -9,9 +9,11 @@ from support import openmetrics
 from support.api import with_api
 from support.backups import cold_backup, is_reported, kept, produce, restore
 from support.balancing import holders, notes, set_all, status
+from support.compacted import COMPACTED, put
 from support.disks import disk_cluster
 from support.quorum import Quorum
-from support.tiered import DirectoryStore, settings
+from support.records import Client
+from support.tiered import TIERED, DirectoryStore, settings
 from support.traffic import place, send
 from support.wire import eventually
 
@@ -142,6 +144,46 @@ def test_a_returning_broker_deletes_its_replaced_copy_only_if_the_leader_has_tho
         else:
             time.sleep(4)  # for two comparisons
             assert is_reported(cluster) and len(kept(returned, "unassigned")) == 1
+
+
+def put_each(node, topic, pairs):
+    def attempt(pair):
+        with Client(node.port, timeout=WITHIN) as client:
+            return put(client, topic, [pair])[0] == 0
+    for pair in pairs:
+        assert eventually(lambda pair=pair: attempt(pair), WITHIN), node.log()
+
+
+def test_a_replaced_copy_stays_if_the_leader_has_copied_a_compacted_log_without_its_records():
+    with Quorum(1, *QUICK, *settings(balance_mode="repair", log_cleaner_backoff_ms=100), brokers=3) as cluster:
+        set_all(cluster, "balance.mode=off")
+        place(cluster[2], "t", [3, 2], min_insync_replicas=1, internal_segment_bytes=2000, **COMPACTED)
+        put_each(cluster[3], "t", [(b"shared", b"shared")])
+        cluster[2].stop()
+        put_each(cluster[3], "t", [(b"sole", b"only on broker 3")])
+        cluster[3].stop()
+        cluster[2].start().mq("leader", "elect", "t", "--unclean", "--yes", check=False)
+        put_each(cluster[2], "t", [(b"hot", os.urandom(300)) for _ in range(40)])
+        assert eventually(lambda: "1" not in cluster[2].mq("consume", "t", "-e", "-f", r"%o\n").stdout.split(), WITHIN)
+        set_all(cluster, "balance.mode=repair")
+        assert eventually(lambda: holders(cluster, "t") == {2, 4}, WITHIN), notes(cluster)
+        cluster.mq("leader", "transfer", "t:0", "--to", "4")
+        returned = cluster[3].start()
+        time.sleep(4)  # for two comparisons
+        assert is_reported(cluster) and len(kept(returned, "unassigned")) == 1
+
+
+def test_a_replaced_copy_is_deleted_if_only_the_tiered_store_has_its_records():
+    with DirectoryStore() as store, Quorum(1, *store.arguments, *QUICK, "--set=balance.mode=repair", brokers=3) as cluster:
+        place(cluster[2], "t", [2, 3], min_insync_replicas=1, **TIERED)
+        put_each(cluster[2], "t", [(b"k", os.urandom(1000)) for _ in range(10)])
+        cluster[3].stop()
+        assert eventually(lambda: holders(cluster, "t") == {2, 4}, WITHIN), notes(cluster)
+        cluster.mq("leader", "transfer", "t:0", "--to", "4")
+        put_each(cluster[4], "t", [(b"k", os.urandom(1000)) for _ in range(80)])
+        assert eventually(lambda: min(int(file.stem) for file in cluster[4].data.glob("t-0/*.log")) > 10, WITHIN)
+        returned = cluster[3].start()
+        assert eventually(lambda: "the partition's leader has all its records" in returned.log_path.read_text(), WITHIN), returned.log()
 
 
 def test_an_operator_can_cancel_a_move_and_a_topic_can_opt_out():

@@ -13,7 +13,7 @@ import planting
 ROUND, CLOCKS = "src/controller/balance_round.cc", "src/controller/balance_clocks.cc"
 LAYOUT, GROWTH = "src/controller/replica_layout.cc", "src/controller/partition_growth.cc"
 BALANCER, CUT_OFF = "src/controller/balancer.cc", "src/controller/cut_off_brokers.cc"
-COPIES, COVERS = "src/api/replaced_copies.cc", "src/replica/partition_health.cc"
+COPIES = "src/api/replaced_copies.cc"
 
 FAULTS = {
     "seeds: no delay": (CLOCKS, "drainedDelay() : times.delay", "drainedDelay() : times.delay / 10"),
@@ -31,7 +31,7 @@ FAULTS = {
     "seeds: a cut-off broker is a target": (ROUND, " && !broker.isCutOff", ""),
     "seeds: a replaced copy stays": (COPIES, "if (!isCovered) {", "if (!line.empty()) {"),
     "seeds: a copy is deleted against the answer": (COPIES, 'answer && answer->value("is_covered", false)', "answer.has_value()"),
-    "seeds: a longer log covers a copy": (COVERS, "hasEpoch && log_->epochEnd(last.epoch).end >= last.end", "log_->end() >= last.end"),
+    "seeds: a longer log covers a copy": (COPIES, "batch.leaderEpoch() == last.epoch", "batch.leaderEpoch() >= last.epoch"),
     "unit: a restart puts off a repair": (CLOCKS, "now - outageBegan_ >= times.round()", "now >= outageBegan_"),
     "unit: moves never end": (ROUND, "2 * partition.weight() > brokers_", "0 > brokers_"),
     "unit: spread ignores the leaders": (ROUND, "OfferRank(share, forLeaders,", "OfferRank(share, forLeaders / 2,"),
