@@ -601,15 +601,17 @@ bool mayDeleteMore(const std::string& key, std::string_view was, std::string_vie
 
 // Returns the settings to store. The removal of a setting whose default is not allowed, also by a replacement, stores
 // the bound that a new topic would get, unless that may delete records. Tools remove all that they do not know.
+// A replacement leaves the `given` bounds alone, because no tool sees them.
 Result<config::Overrides> withinLimits(TopicLimits& limits, bool isReplacement, const TopicShape& before,
-                                       config::Overrides next) {
+                                       const metadata::Configs& given, config::Overrides next) {
   TopicShape anew{before.name, before.partitions, before.replicas, next};
   limits.storeBounds(anew);
   for (const auto& [key, value] : limits.storedBounds(before)) {
     const auto bound = anew.configs.find(key);
     if (!isReplacement && bound == anew.configs.end()) continue;
-    next.try_emplace(key,
-                     bound == anew.configs.end() || mayDeleteMore(key, value, bound->second) ? value : bound->second);
+    const bool isUnseen = isReplacement && given.contains(key) && given.at(key) == value;
+    const bool stays = isUnseen || bound == anew.configs.end() || mayDeleteMore(key, value, bound->second);
+    next.try_emplace(key, stays ? value : bound->second);
   }
   if (auto ok = limits.check(&before, {before.name, before.partitions, before.replicas, next}); !ok)
     return ok.failure();
@@ -694,9 +696,11 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
     };
     const auto declared = alter();
     auto next = declared;
-    if (next && resource.type == ResourceType::topic)
-      next = withinLimits(limits, request.replaceAll, shapeOf(now.image, *now.image.topic(resource.name)),
+    if (next && resource.type == ResourceType::topic) {
+      const metadata::Topic& topic = *now.image.topic(resource.name);
+      next = withinLimits(limits, request.replaceAll, shapeOf(now.image, topic), *now.image.configs(boundsOf(topic.id)),
                           std::move(*next));
+    }
     plan.response.resources.push_back({resource, next ? store(*declared, *next) : Result<void>(next.failure())});
   }
   if (!request.validateOnly) plan.records = withConsequences(now, std::move(records).take());

@@ -106,6 +106,18 @@ def test_a_bound_is_no_setting_of_the_topic_until_somebody_sets_it():
         assert own() == {"retention.ms"}
 
 
+def test_a_bound_outlasts_a_lower_limit_and_does_not_become_a_setting_of_a_clone():
+    with Node() as node, Client(node.port) as client:
+        apply(node, limit("shop.", "config = { max.message.bytes = '..500K' }") + topic("shop.a"))
+        node.mq("topic", "clone", "shop.a", "shop.b")
+        apply(node, limit("shop.", "config = { max.message.bytes = '..100K' }"), "--yes")
+        node.mq("topic", "clone", "shop.a", "shop.c", "--no-records")
+        replacement = dict(resourceType=2, resourceName="shop.a", configs=[dict(name="retention.ms", value="999999999")])
+        assert client.call("AlterConfigs", 0, resources=[replacement]).responses[0].errorCode == 0
+        assert [int(node.mq("config", "get", "-t", f"shop.{name}", "max.message.bytes").stdout) >> 10 for name in "abc"] == [500, 500, 100]
+        assert node.mq("export").stdout.count("max.message.bytes") == 1
+
+
 def test_explain_names_a_refusal_and_lint_names_the_balancer(tmp_path):
     with Node() as node, Client(node.port) as client:
         apply(node, SHOP)

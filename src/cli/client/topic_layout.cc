@@ -30,6 +30,17 @@ void refuseShorterRetention(const auto& validated, const TopicLayout& layout) {
   }
 }
 
+// A copy that no limit gives a bound of its own gets that of the original as a setting.
+void addBounds(wire::CreateTopicsRequest::CreatableTopic& copy, const auto& validated, const TopicLayout& layout) {
+  for (const auto& [name, value] : layout.settings) {
+    const auto isGiven = [&](const auto& config) {
+      return config.name == name && (config.configSource == kSetOnTopic || config.value == value);
+    };
+    if (layout.bounds.contains(name) && !(validated.configs && std::ranges::any_of(*validated.configs, isGiven)))
+      copy.configs.push_back({.name = name, .value = value});
+  }
+}
+
 }  // namespace
 
 size_t TopicLayout::batchBytesMax() const {
@@ -80,8 +91,9 @@ std::optional<TopicLayout> findLayout(Client& client, const std::string& topic, 
     for (const auto& config : result.configs) {
       if (!config.value) continue;
       layout.settings[config.name] = *config.value;
-      const bool isBound = !config.synonyms.empty() && config.synonyms.front().name == controller::kLimitSynonym;
-      if (config.configSource == kSetOnTopic || isBound) layout.ownSettings.insert(config.name);
+      if (config.configSource == kSetOnTopic) layout.ownSettings.insert(config.name);
+      if (!config.synonyms.empty() && config.synonyms.front().name == controller::kLimitSynonym)
+        layout.bounds.insert(config.name);
     }
   }
   return layout;
@@ -136,7 +148,10 @@ bool createTopic(Client& client, const std::string& topic, const TopicLayout& la
     const Error error = answers[0].errorCode;
     if (error != Error::topicAlreadyExists)
       failOnError(fmt::format("topic {} could not be created", quoteShort(topic)), error, answers[0].errorMessage);
-    if (error == Error::none && request.validateOnly) refuseShorterRetention(answers[0], layout);
+    if (error == Error::none && request.validateOnly) {
+      refuseShorterRetention(answers[0], layout);
+      addBounds(request.topics[0], answers[0], layout);
+    }
     return error == Error::none;
   };
   if (!send()) return false;

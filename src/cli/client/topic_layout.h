@@ -13,6 +13,7 @@ struct TopicLayout {
   int16_t replicas = -1;
   std::map<std::string, std::string> settings;  // all that are in force; none without the right to look
   std::set<std::string> ownSettings;            // those set on the topic itself
+  std::set<std::string> bounds;                 // those that a limit has given it
   Error settingsError = Error::none;            // why there are none
 
   size_t batchBytesMax() const;  // max.message.bytes, or Kafka's default if it is not known
