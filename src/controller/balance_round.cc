@@ -395,6 +395,11 @@ class RoundPlanner : ReplicaLayout {
     for (const auto& [node, broker] : input_.brokers)
       if (isOther(node) && isSettling(node))
         return wait(MoveGoal::repair, partition, fmt::format("broker {} has only just started", node));
+    for (const auto& [node, broker] : input_.brokers)
+      if (isOther(node) && broker.isCutOff && !broker.isSpared)
+        return wait(MoveGoal::repair, partition,
+                    fmt::format("broker {} does not keep up with the others; check its network, or add a broker", node),
+                    true);
     wait(MoveGoal::repair, partition,
          std::ranges::any_of(open_, isOther)
              ? fmt::format("no broker has room below {}%; add a broker, or free some space", highMark())

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "controller/impaired_replicas.h"
 
@@ -14,8 +15,11 @@ struct Contacts {
   std::set<NodeId> behind;
 
   size_t groupSize(NodeId node) const { return groups.contains(node) ? groups.at(node).size() : 1; }
+  bool areJoined(NodeId one, NodeId other) const {
+    return one == other || (groups.contains(one) && groups.at(one).contains(other));
+  }
   void join(NodeId one, NodeId other) {
-    if (one == other || (groups.contains(one) && groups.at(one).contains(other))) return;
+    if (areJoined(one, other)) return;
     std::set<NodeId> all = {one, other};
     for (const NodeId node : {one, other}) all.insert(groups[node].begin(), groups[node].end());
     for (const NodeId node : all) groups[node] = all;
@@ -56,6 +60,8 @@ std::vector<metadata::Record> withoutCutOffLeaders(const Now& now, const Electio
   const Contacts contacts = contactsIn(now.image);
   const auto isLedThere = [&](const metadata::Partition& partition) { return brokers.contains(partition.leader); };
   const auto handOver = [&](metadata::Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) {
+    const auto isBeyondCut = [&](NodeId node) { return !contacts.areJoined(partition.leader, node); };
+    if (std::cmp_less(std::ranges::count_if(partition.replicas, isBeyondCut), rules.minInSync)) return;
     const auto successor = std::ranges::find_if(partition.eligibleLeaders, [&](NodeId node) {
       return contacts.groupSize(node) > contacts.groupSize(partition.leader) &&
              mayLead(now.image, node) != MayLead::no && isUnimpaired(now, node, id) &&

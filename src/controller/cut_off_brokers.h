@@ -12,8 +12,8 @@ namespace mq::controller {
 // has just started is among them too.
 std::set<NodeId> cutOffBrokers(const metadata::Image& image);
 
-// Where such a leader has too few in-sync replicas, an eligible one of a larger group takes over. As
-// in any failover, it lacks the records that were not committed.
+// Where such a leader has too few in-sync replicas, an eligible one of a larger group takes over. As in any failover,
+// it lacks the records that were not committed, so the leader stays if too few replicas are outside its group.
 std::vector<metadata::Record> withoutCutOffLeaders(const Now& now, const Elections& elections,
                                                    const std::set<NodeId>& brokers);
 

@@ -97,10 +97,15 @@ def lose_the_other_brokers():
             cluster.wait_in_sync(topic)
         load, victim = Load(cluster, "t"), cluster.leader_id("probe")
         others = cluster.serving - {victim}
+        cluster.mq("topic", "create", "pair", "-p", "1", "-r", "2", "-c", "min.insync.replicas=2")
+        cluster.mq("reassign", "move", "pair:0", "--to", f"{victim},{min(others)}", "--wait", "60")
+        cluster.mq("leader", "transfer", "pair:0", "--to", str(victim))
+        cluster.wait_in_sync("pair", replicas=2)
         assert eventually(lambda: is_acknowledged(cluster[victim]), 60)
         cuts = [way for other in others for way in ((victim, other), (other, victim))]
         cut(*cuts)
         assert eventually(lambda: any(is_acknowledged(cluster[other]) for other in others), 60, 0.2), cluster.logs()
+        assert cluster.describe("pair", cluster[min(others)])[0]["leader"] == victim  # its successor would be alone too
         ip(*(f"-n n{a} neighbour delete 10.9.0.{b} dev eth0" for a, b in cuts))
         cluster.mq("cluster", "health", "--wait", "60")
         check(cluster, "t", load.end())
