@@ -112,6 +112,8 @@ Co<Result<controller::SpaceReport>> measureSpace(NodeParts& node) {
     FileSystemRoom& room = rooms[{disk.fileSystem, disk.fileSystem == 0 ? disk.index : DiskIndex(0)}];
     const auto available = static_cast<int64_t>(std::min<uint64_t>(disk.usage.availableBytes, INT64_MAX >> 8));
     room.free = available - static_cast<int64_t>(disk.floorBytes);
+    // A full disk takes writes again only a little above its floor.
+    if (disk.shortage != storage::DiskShortage::none) room.free = std::min<int64_t>(room.free, 0);
     room.kept += static_cast<int64_t>(disk.keptBytes + hidden[disk.index]);
     room.spare = available - static_cast<int64_t>(disk.usage.totalBytes / 100) * (100 - keptUpTo);
   }
