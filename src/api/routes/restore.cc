@@ -344,9 +344,8 @@ Co<std::string> doubtAboutOffsets(Call& call, metadata::KeptTopicRef kept) {
   std::vector<std::string> groups = co_await findGroupsWithKeptOffsets(call, kept->topic->id);
   if (groups.empty()) co_return "";
   co_return fmt::format(
-      "The name {} was used again. A coordinator that was cut off then may have kept the later topic's offsets, so "
-      "check "
-      "those of these groups: {}.",
+      "The name {} was used again. A broker that is cut off may keep the later topic's offsets, or go on serving it. "
+      "If one was, check the offsets of these groups: {}.",
       kept->topic->name, monitor::someOf(std::move(groups)));
 }
 

@@ -334,7 +334,11 @@ class HidingRun {
     co_await healAll();
     co_await insist(*shard_, *client_, wire::DeleteTopicsRequest{.topicNames = {kTopic}, .timeoutMs = 5000}, 5);
     co_await healAll();
-    const Result<void> restored = co_await callRoute("deleted.restore", fmt::format(R"(,"id":"{}")", topic));
+    Result<void> restored = co_await callRoute("deleted.restore", fmt::format(R"(,"id":"{}")", topic));
+    if (restored.errorCode() == Error::replicaNotAvailable) {  // the command repeats it too
+      co_await world.sleep(1s);
+      restored = co_await callRoute("deleted.restore", fmt::format(R"(,"id":"{}")", topic));
+    }
     if (!restored) violated("restore-complete: the whole topic: {}", restored.failure().message);
     co_await healAll();
     co_await world.sleep(4s);  // for a check of the retention
@@ -434,6 +438,7 @@ class HidingRun {
     if (offset <= before) violated("erased-bytes: the replicas share no segment above offset {}", before);
     co_await noteMoment();
     co_await deleteBelow(offset);
+    if (isTiered_) co_await world.sleep(2s);  // an upload that began before the trim fails
     store_.faults.isFull = false;
     co_await configure("min.compaction.lag.ms", "0");
     if (isTiered_) co_await configure("local.retention.bytes", "1");

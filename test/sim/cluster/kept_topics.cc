@@ -565,6 +565,7 @@ class KeptTopicRun {
     doomed_.id = id;
     running.producer.isPaused = random_.chance(1, 3);
     const std::string arguments = replaced ? kReplace : "";
+    running.member.expectRestore(id);
     kj::Promise<void> fault = trouble();
     const Result<void> result = co_await restore(arguments);
     co_await fault;

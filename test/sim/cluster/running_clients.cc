@@ -170,6 +170,7 @@ Co<Error> RunningMember::askPosition() {
   const auto reply = co_await client_->call(std::move(request), 5, kPatience);
   if (const Error error = errorOf(reply.message); error != Error::none) co_return error;
   position_ = std::max<int64_t>(0, reply.message.topics.at(0).partitions.at(0).committedOffset);
+  hasAskedSince_ = true;
   co_return Error::none;
 }
 
@@ -186,6 +187,7 @@ Co<Error> RunningMember::fetch() {
   for (const record::BatchView& batch : wholeBatchesOf(reply.message)) {
     if (batch.baseOffset().value() >= limit) break;
     read_.emplace(topicId_, batch.baseOffset().value());
+    if (hasAskedSince_) read_.emplace(restored_, batch.baseOffset().value());
     position_ = batch.nextOffset().value();
   }
   co_return Error::none;

@@ -68,6 +68,12 @@ class RunningMember final : public RunningClient {
   // The highest offset that it has tried to commit since the last call.
   int64_t takeHighestCommit() { return std::exchange(highestCommit_, position_.value_or(0)); }
 
+  // A broker that is cut off may serve the namesake from the restored offset on. Those offsets count as read.
+  void expectRestore(const TopicId& topic) {
+    restored_ = topic;
+    hasAskedSince_ = false;
+  }
+
   const bool isClassic = random_.chance(1, 2);
   int64_t limit = INT64_MAX;  // it processes no record from this offset on
 
@@ -87,6 +93,8 @@ class RunningMember final : public RunningClient {
   int64_t committed_ = -1;
   int64_t highestCommit_ = 0;
   std::set<std::pair<TopicId, int64_t>> read_;
+  TopicId restored_;
+  bool hasAskedSince_ = false;  // for its position
 };
 
 // The sequences of the batches in partition 0, by offset.
