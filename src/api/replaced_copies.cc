@@ -22,41 +22,53 @@ namespace {
 constexpr std::string_view kCoversRoute = "quarantine.covered";
 constexpr Duration kQuarantineCheckedEvery = 1s, kComparisonPauseMax = 1min;
 
-// Whether the leader's first batch at or after the copy's last offset is of the copy's last epoch. The list of epochs
-// cannot show that: a replica that has copied a compacted log begins each epoch too late.
-Co<bool> continuesCopy(admin::Context& context, TopicIdPartition id, storage::EpochBoundary last) {
+// Every batch is compared. Epochs prove nothing after a compaction or in a link's copy, and an equal last batch says
+// nothing of records that an operator has given up, or that the tiered store has lost.
+Co<bool> hasRun(admin::Context& context, TopicIdPartition id, Offset from, storage::BatchRun wanted) {
   Shard& shard = context.shard();
-  const replica::Fetch request{.from = last.end - 1, .bytesMax = 1, .firstBatchWhole = true, .isCounted = false};
-  const replica::Fetched fetched = co_await admin::fetchSlice(context, id, request, shard.now() + kBrokerTimeout);
-  if (fetched.error != Error::none || !fetched.file) co_return false;
-  const auto compare = [file = fetched.file, position = fetched.position, length = fetched.length, last] {
-    Buffer stored(length);
-    stored.resize(file->read(position, stored));
-    const record::NextBatch next = record::nextBatch(stored);
-    if (next.kind != record::NextBatch::Kind::whole) return false;
-    const record::BatchView batch(next.batch);
-    return batch.crcOk() && batch.leaderEpoch() == last.epoch && batch.nextOffset() >= last.end;
-  };
-  auto comparing = shard.within(kBrokerTimeout, shard.run(Pool::read, compare, fetched.file->disk()));
-  co_return co_await comparing;
+  const Instant deadline = shard.now() + kBrokerTimeout;
+  storage::BatchRun own{.end = from};
+  while (own.end < wanted.end && shard.now() < deadline) {
+    const replica::Fetch request{
+        .from = own.end, .bytesMax = storage::kBatchRunBytes, .firstBatchWhole = true, .isCounted = false};
+    const replica::Fetched fetched = co_await admin::fetchSlice(context, id, request, deadline);
+    if (fetched.error != Error::none || !fetched.file) co_return false;
+    const auto extend = [file = fetched.file, position = fetched.position, length = fetched.length, own, wanted] {
+      Buffer stored(length);
+      stored.resize(file->read(position, stored));
+      storage::BatchRun run = own;
+      for (Bytes rest = stored; run.end < wanted.end;) {
+        const record::NextBatch next = record::nextBatch(rest);
+        if (next.kind != record::NextBatch::Kind::whole || !record::BatchView(next.batch).crcOk()) break;
+        run.add(record::BatchView(next.batch));
+        rest = rest.subspan(next.sizeBytes);
+      }
+      return run;
+    };
+    auto reading = shard.within(kBrokerTimeout, shard.run(Pool::read, extend, fetched.file->disk()));
+    const storage::BatchRun longer = co_await reading;
+    if (longer.end <= own.end) co_return false;
+    own = longer;
+  }
+  co_return own == wanted;
 }
 
+// Returns the offset up to which the leader has the copy's batches, or retention has passed them.
 Reply answerCovered(Call& call) {
   const TopicIdPartition id{topicIdArgument(call), call.integer32("partition")};
-  const storage::EpochBoundary last{LeaderEpoch(call.integer32("epoch")), Offset(call.integer("end"))};
-  const auto startOf = [id, from = Offset(call.integer("start"))](replica::Partitions& partitions) {
+  const Offset from(call.integer("from"));
+  const storage::BatchRun run{Offset(call.integer("end")), static_cast<uint32_t>(call.integer("digest"))};
+  const auto startOf = [id, from](replica::Partitions& partitions) {
     const replica::Partition* replica = partitions.find(id);
     return replica == nullptr ? std::nullopt : replica->startIfWholeFrom(from);
   };
   auto pending = admin::onEachShard(call.context, &admin::Context::partitionsOf, startOf);
-  bool isCovered = false;
-  for (auto& asking : pending) {
-    const std::optional<Offset> start = co_await asking;
-    if (!start) continue;
-    isCovered = last.end <= *start;
-    if (!isCovered) isCovered = co_await continuesCopy(call.context, id, last);
-  }
-  co_return Json{{"is_covered", isCovered}};
+  std::optional<Offset> start;
+  for (auto& asking : pending)
+    if (const std::optional<Offset> told = co_await asking) start = told;
+  if (!start || *start > from) co_return Json{{"covered", start.value_or(from).value()}};
+  const bool isEqual = co_await hasRun(call.context, id, from, run);
+  co_return Json{{"covered", (isEqual ? run.end : from).value()}};
 }
 
 constexpr Route kReplacedCopyRoutes[] = {{.name = kCoversRoute, .handle = answerCovered}};
@@ -97,22 +109,22 @@ class ReplacedCopies {
       if (entry.kind != storage::QuarantineEntry::Kind::unassigned || !storage::looksLikePartition(entry.partition))
         continue;
       const std::string path = fmt::format("{}/{}", quarantine, entry.name);
-      const auto read = [&files, path] { return storage::readSetAsideEnd(files, path); };
-      if (!ends_.contains(path)) {
+      if (!comparisons_.contains(path)) {
+        const auto read = [&files, path] { return storage::readSetAsideEnd(files, path); };
         const std::optional<storage::SetAsideEnd> end = co_await shard.run(Pool::background, read, disk.index);
-        ends_[path] = end;
+        comparisons_[path] = {.end = end, .covered = end ? end->start : Offset(0)};
       }
-      const std::optional<storage::SetAsideEnd> end = ends_.at(path);
+      const std::optional<storage::SetAsideEnd> end = comparisons_.at(path).end;
       if (!end) continue;
       const TopicIdPartition id{end->topic, storage::partitionNamed(entry.partition).partition};
       const std::string line = unconfirmedLine(id, end->last);
       if (!replaced_.contains(id) && !listed.contains(line)) continue;
-      const bool isCovered = co_await askLeader(id, *end);
+      const bool isCovered = co_await compare(id, path, disk.index);
       if (!isCovered) {
         unconfirmed += line;
         continue;
       }
-      ends_.erase(path);
+      comparisons_.erase(path);
       const auto remove = [&files, quarantine, path, end] {
         if (storage::readSetAsideEnd(files, path) != end) return false;  // the name is in use again
         if (!storage::removeOwnDirectory(files, path, storage::isPartitionFile)) return false;
@@ -131,25 +143,58 @@ class ReplacedCopies {
   }
 
  private:
-  Co<bool> askLeader(TopicIdPartition id, storage::SetAsideEnd copy) {
+  // A later attempt goes on where this one has stopped.
+  struct Comparison {
+    std::optional<storage::SetAsideEnd> end;
+    Offset covered;
+    std::vector<storage::BatchRun> runs = {};  // from `covered` on, the first one last
+  };
+
+  Co<bool> compare(TopicIdPartition id, std::string path, DiskIndex disk) {
+    Shard& shard = context_.shard();
+    Comparison& copy = comparisons_.at(path);
+    while (copy.covered < copy.end->last.end) {
+      if (copy.runs.empty()) {
+        const auto read = [&files = shard.files(), path, from = copy.covered] {
+          return storage::readSetAsideRuns(files, path, from);
+        };
+        copy.runs = co_await shard.run(Pool::background, read, disk);
+        std::ranges::reverse(copy.runs);
+      }
+      if (copy.runs.empty()) {
+        copy.end.reset();
+        co_return false;
+      }
+      const Offset covered = co_await askLeader(id, copy.covered, copy.runs.back());
+      if (covered <= copy.covered) co_return false;
+      copy.covered = covered;
+      if (covered == copy.runs.back().end)
+        copy.runs.pop_back();
+      else
+        copy.runs.clear();
+    }
+    co_return true;
+  }
+
+  Co<Offset> askLeader(TopicIdPartition id, Offset from, storage::BatchRun run) {
     const metadata::Partition* partition = context_.image().partition(id);
     if (partition == nullptr || partition->leader == kNoNode ||
         partition->isr.size() < std::min<size_t>(2, partition->replicationFactor()))
-      co_return false;
+      co_return from;
     const Json arguments = {{"topic_id", id.topic.toString()},
                             {"partition", id.partition},
-                            {"start", copy.start.value()},
-                            {"epoch", copy.last.epoch.value()},
-                            {"end", copy.last.end.value()}};
+                            {"from", from.value()},
+                            {"end", run.end.value()},
+                            {"digest", run.digest}};
     const Result<Json> answer =
         co_await service_.callBroker(partition->leader, kCoversRoute, {}, arguments, kBrokerTimeout);
-    co_return answer && answer->value("is_covered", false);
+    co_return answer ? Offset(answer->value("covered", from.value())) : from;
   }
 
   Service& service_;
   admin::Context& context_;
   std::set<TopicIdPartition> replaced_;
-  std::map<std::string, std::optional<storage::SetAsideEnd>> ends_;  // by path
+  std::map<std::string, Comparison> comparisons_;  // by path
 };
 
 }  // namespace

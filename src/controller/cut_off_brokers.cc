@@ -60,7 +60,9 @@ std::vector<metadata::Record> withoutCutOffLeaders(const Now& now, const Electio
   const Contacts contacts = contactsIn(now.image);
   const auto isLedThere = [&](const metadata::Partition& partition) { return brokers.contains(partition.leader); };
   const auto handOver = [&](metadata::Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) {
-    const auto isBeyondCut = [&](NodeId node) { return !contacts.areJoined(partition.leader, node); };
+    const auto isBeyondCut = [&](NodeId node) {
+      return !contacts.areJoined(partition.leader, node) && mayLead(now.image, node) != MayLead::no;
+    };
     if (std::cmp_less(std::ranges::count_if(partition.replicas, isBeyondCut), rules.minInSync)) return;
     const auto successor = std::ranges::find_if(partition.eligibleLeaders, [&](NodeId node) {
       return contacts.groupSize(node) > contacts.groupSize(partition.leader) &&

@@ -81,7 +81,9 @@ bool Partition::judgeContact(bool isQuorumSilent, bool reachesLeader) {
 // A trim may have given up damaged records, of which another log has the last copy.
 std::optional<Offset> Partition::startIfWholeFrom(Offset from) const {
   if (!isLeader() || stopped_ || offlineReason() || isDamaged()) return std::nullopt;
-  if (storedStart() > from && !hidden_.status().isStartByRetention) return std::nullopt;
+  // A policy deletes what was consumed here, which may differ from what the other log has at those offsets.
+  if (storedStart() > from && !(hidden_.status().isStartByRetention && settings_.retentionPolicy.empty()))
+    return std::nullopt;
   return storedStart();
 }
 

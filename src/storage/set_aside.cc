@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/crc32c.h"
 #include "storage/directory_files.h"
 #include "storage/file_names.h"
 #include "storage/log_reader.h"
@@ -152,6 +153,37 @@ std::optional<SetAsideEnd> readSetAsideEnd(FileSystem& files, const std::string&
     if (dumped.good) end = {*topic, start, {dumped.batch.leaderEpoch(), dumped.batch.nextOffset()}};
   });
   return std::ranges::all_of(reader.problems(), &LogProblem::isTornTail) ? end : std::nullopt;
+}
+
+void BatchRun::add(const record::BatchView& batch) {
+  end = batch.nextOffset();
+  digest = crc32c(batch.whole().first(record::Layout::kCrcFrom), digest);
+}
+
+std::vector<BatchRun> readSetAsideRuns(FileSystem& files, const std::string& directory, Offset from) {
+  LogReader reader(files, directory);
+  std::vector<const LogFileName*> segments;
+  for (const LogFileName& file : reader.files()) {
+    if (file.kind != LogFileKind::log) continue;
+    if (file.base <= from) segments.clear();
+    segments.push_back(&file);
+  }
+  std::vector<BatchRun> runs;
+  size_t bytes = kBatchRunBytes;
+  for (const LogFileName* segment : segments) {
+    reader.readLog(*segment, [&](const LogReader::DumpedBatch& dumped) {
+      if (!dumped.good || dumped.batch.nextOffset() <= from) return;
+      if (bytes >= kBatchRunBytes) {
+        runs.emplace_back();
+        bytes = 0;
+      }
+      runs.back().add(dumped.batch);
+      bytes += dumped.batch.sizeBytes();
+    });
+    if (!runs.empty()) break;
+  }
+  if (!std::ranges::all_of(reader.problems(), &LogProblem::isTornTail)) runs.clear();
+  return runs;
 }
 
 std::vector<std::string> describeSetAside(FileSystem& files, const std::string& dataDirectory) {

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "record/batch.h"
 #include "runtime/file.h"
 #include "storage/leader_epochs.h"
 
@@ -45,6 +46,17 @@ struct SetAsideEnd {
   friend bool operator==(const SetAsideEnd&, const SetAsideEnd&) = default;
 };
 std::optional<SetAsideEnd> readSetAsideEnd(FileSystem& files, const std::string& directory);
+
+// Consecutive batches of a log, to be compared with those of another log.
+struct BatchRun {
+  Offset end;
+  uint32_t digest = 0;  // of each batch's offset, size, epoch and checksum
+  void add(const record::BatchView& batch);
+  friend bool operator==(const BatchRun&, const BatchRun&) = default;
+};
+inline constexpr uint32_t kBatchRunBytes = 1_MiB;  // the last batch may exceed it
+// The batches of such a directory from `from` on, up to the end of a segment. Empty: there is none, or damage.
+std::vector<BatchRun> readSetAsideRuns(FileSystem& files, const std::string& directory, Offset from);
 
 // One line for each partition with truncated or unassigned records, for health reports.
 std::vector<std::string> describeSetAside(FileSystem& files, const std::string& dataDirectory);

@@ -173,6 +173,30 @@ def test_a_replaced_copy_stays_if_the_leader_has_copied_a_compacted_log_without_
         assert is_reported(cluster) and len(kept(returned, "unassigned")) == 1
 
 
+@pytest.mark.parametrize("has_hole", [False, True])
+def test_a_replaced_copy_is_compared_batch_by_batch(has_hole):
+    with Quorum(1, *QUICK, "--set=balance.mode=repair", brokers=3) as cluster:
+        set_all(cluster, "balance.mode=off")
+        place(cluster[2], "t", [2, 3], min_insync_replicas=1, segment_bytes=3 << 20, compression_type="producer")
+        fill(cluster, "t", 7)
+        cluster[3].stop()
+        if has_hole:
+            cluster[2].stop()
+            with sorted(cluster[2].data.glob("t-0/*.log"))[1].open("r+b") as segment:
+                segment.seek(2_000_000)
+                segment.write(b"damage")
+            cluster[2].mq("log", "verify", "--accept-loss", str(cluster[2].data / "t-0"), check=False)
+            cluster[2].start()
+        set_all(cluster, "balance.mode=repair")
+        assert eventually(lambda: holders(cluster, "t") == {2, 4}, WITHIN), notes(cluster)
+        returned = cluster[3].start()
+        if has_hole:
+            time.sleep(4)  # for two comparisons
+            assert is_reported(cluster) and len(kept(returned, "unassigned")) == 1
+        else:
+            assert eventually(lambda: "the partition's leader has all its records" in returned.log_path.read_text(), WITHIN), returned.log()
+
+
 def test_a_replaced_copy_is_deleted_if_only_the_tiered_store_has_its_records():
     with DirectoryStore() as store, Quorum(1, *store.arguments, *QUICK, "--set=balance.mode=repair", brokers=3) as cluster:
         place(cluster[2], "t", [2, 3], min_insync_replicas=1, **TIERED)
