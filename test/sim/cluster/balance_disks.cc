@@ -30,10 +30,11 @@ void UnequalDisks::draw(Broker& broker) {
   resize(broker, spaces_[broker.id()].drawn = fleet_.random.chance(1, 4) ? kLargeDiskBytes : small);
 }
 
-void UnequalDisks::shrink(Broker& broker, uint64_t percent) {
+uint64_t UnequalDisks::shrink(Broker& broker, uint64_t percent) {
   const uint64_t logs = logBytesOf(broker);
   spaces_[broker.id()].isShrunk = true;
   resize(broker, broker.node.disk().used() - logs + logs * 100 / percent);
+  return spaces_[broker.id()].usable;
 }
 
 void UnequalDisks::makeRoom() {

@@ -15,8 +15,8 @@ class UnequalDisks {
   UnequalDisks(Fleet& fleet, Complain complain) : fleet_(fleet), complain_(std::move(complain)) {}
 
   void draw(Broker& broker);  // a few MB, or room for a day of the runaway topic
-  // Another program leaves so little that the broker's logs take this share.
-  void shrink(Broker& broker, uint64_t percent);
+  // Another program leaves so little that the broker's logs take this share. Returns what the disk may hold then.
+  uint64_t shrink(Broker& broker, uint64_t percent);
   void makeRoom();  // each broker can hold all partitions, and has at least its first size again
 
   uint64_t logBytesOf(Broker& broker) const;

@@ -163,7 +163,11 @@ class BalancingRun {
     const Instant began = world.now();
     while (!co_await writeOne(client, topic)) {
       if (!calmSince_ || *calmSince_ > began || std::ranges::any_of(partitionOf(topic).replicas, wasFull)) co_return;
-      if (world.now() - began > 4s) co_return complain_(fmt::format("writes-go-on: {} refuses them", topic));
+      if (world.now() - began > 4s) {
+        const metadata::Partition& state = partitionOf(topic);
+        co_return complain_(fmt::format("writes-go-on: {} refuses them (leader {}, replicas {}, ISR {}, eligible {})",
+                                        topic, state.leader, state.replicas, state.isr, state.eligibleLeaders));
+      }
       co_await world.sleep(100ms);
     }
   }
@@ -347,8 +351,8 @@ class BalancingRun {
     load_ = Load::none;
     co_await rest();
     Broker& full = anyHolder(loneInRack());
-    const uint64_t before = disks_.logBytesOf(full), usable = before * 100 / 90;
-    disks_.shrink(full, 90);
+    SimDisk& disk = full.node.disk();
+    const uint64_t before = disks_.logBytesOf(full), usable = disks_.shrink(full, 90);
     if (!rules_.isRepairOnly) {
       co_await expect("repaired: a full broker keeps its replicas", [&] { return disks_.logBytesOf(full) < before; });
       co_await rest();
@@ -356,8 +360,8 @@ class BalancingRun {
     Broker& dead = anyHolder(&full);
     fleet_.takeDown(dead, false);
     co_await expect("repaired: a dead broker keeps its replicas", [&] {
-      if (const uint64_t used = disks_.logBytesOf(full); used > usable)  // its copy of the metadata grows anyway
-        complain_(fmt::format("survivor-not-full: node {} uses {} bytes of {}", full.id(), used, usable));
+      if (disk.used() > usable && disks_.logBytesOf(full) > before)  // its copy of the metadata grows anyway
+        complain_(fmt::format("survivor-not-full: node {} uses {} bytes of {}", full.id(), disk.used(), usable));
       return image().replicaCount(dead.id()) == 0;
     });
     disks_.makeRoom();
