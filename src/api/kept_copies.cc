@@ -100,6 +100,7 @@ Co<LostCopies> findLostCopies(Call& call, std::set<NodeId> leaving, std::string 
   LostCopies lost;
   if (call.context.image().keptTopics().empty()) co_return lost;
   std::vector<std::string> ids;
+  ids.reserve(leaving.size());
   for (const NodeId node : leaving) ids.push_back(fmt::to_string(node));
   const std::string where =
       !path.empty() ? path : (ids.size() == 1 ? "broker " : "the brokers ") + monitor::someOf(ids);

@@ -238,8 +238,8 @@ class BalancingRun {
   }
 
   Co<void> die() {
-    Broker& dead =
-        loneInRack() != nullptr && image().replicaCount(loneInRack()->id()) > 0 ? *loneInRack() : anyHolder();
+    Broker* lone = loneInRack();
+    Broker& dead = lone != nullptr && image().replicaCount(lone->id()) > 0 ? *lone : anyHolder();
     fleet_.takeDown(dead, random_.chance(1, 2));
     co_await untilRepairBegins();
     if (random_.chance(1, 2)) co_await failOver();
