@@ -105,26 +105,30 @@ class ReplacedCopies {
     const auto load = [&files, listPath] { return files.exists(listPath) ? files.readFile(listPath, 1_GiB) : ""; };
     const std::string listed = co_await shard.run(Pool::read, load, disk.index);
     std::string unconfirmed;
+    std::map<std::string, Comparison>& comparisons = comparisons_[disk.index];
+    std::erase_if(comparisons, [&](const auto& row) {  // an operator has deleted it, and its name may be used again
+      return std::ranges::count(entries, row.first, &storage::QuarantineEntry::name) == 0;
+    });
     for (const storage::QuarantineEntry& entry : entries) {
       if (entry.kind != storage::QuarantineEntry::Kind::unassigned || !storage::looksLikePartition(entry.partition))
         continue;
       const std::string path = fmt::format("{}/{}", quarantine, entry.name);
-      if (!comparisons_.contains(path)) {
+      if (!comparisons.contains(entry.name)) {
         const auto read = [&files, path] { return storage::readSetAsideEnd(files, path); };
         const std::optional<storage::SetAsideEnd> end = co_await shard.run(Pool::background, read, disk.index);
-        comparisons_[path] = {.end = end, .covered = end ? end->start : Offset(0)};
+        comparisons[entry.name] = {.end = end};
       }
-      const std::optional<storage::SetAsideEnd> end = comparisons_.at(path).end;
+      const std::optional<storage::SetAsideEnd> end = comparisons.at(entry.name).end;
       if (!end) continue;
       const TopicIdPartition id{end->topic, storage::partitionNamed(entry.partition).partition};
       const std::string line = unconfirmedLine(id, end->last);
       if (!replaced_.contains(id) && !listed.contains(line)) continue;
-      const bool isCovered = co_await compare(id, path, disk.index);
+      const bool isCovered = co_await compare(comparisons.at(entry.name), id, path, disk.index);
       if (!isCovered) {
         unconfirmed += line;
         continue;
       }
-      comparisons_.erase(path);
+      comparisons.erase(entry.name);
       const auto remove = [&files, quarantine, path, end] {
         if (storage::readSetAsideEnd(files, path) != end) return false;  // the name is in use again
         if (!storage::removeOwnDirectory(files, path, storage::isPartitionFile)) return false;
@@ -143,17 +147,22 @@ class ReplacedCopies {
   }
 
  private:
-  // A later attempt goes on where this one has stopped.
+  // A later attempt goes on where this one has stopped, unless the leader has changed: the next one may lack records.
   struct Comparison {
     std::optional<storage::SetAsideEnd> end;
-    Offset covered;
+    LeaderEpoch epoch = kNoLeaderEpoch;
+    Offset covered{0};
     std::vector<storage::BatchRun> runs = {};  // from `covered` on, the first one last
   };
 
-  Co<bool> compare(TopicIdPartition id, std::string path, DiskIndex disk) {
+  Co<bool> compare(Comparison& copy, TopicIdPartition id, std::string path, DiskIndex disk) {
     Shard& shard = context_.shard();
-    Comparison& copy = comparisons_.at(path);
-    while (copy.covered < copy.end->last.end) {
+    for (;;) {
+      const metadata::Partition* partition = context_.image().partition(id);
+      if (partition == nullptr) co_return false;
+      if (partition->leaderEpoch != copy.epoch)
+        copy = {.end = copy.end, .epoch = partition->leaderEpoch, .covered = copy.end->start};
+      if (copy.covered >= copy.end->last.end) co_return true;
       if (copy.runs.empty()) {
         const auto read = [&files = shard.files(), path, from = copy.covered] {
           return storage::readSetAsideRuns(files, path, from);
@@ -172,8 +181,9 @@ class ReplacedCopies {
         copy.runs.pop_back();
       else
         copy.runs.clear();
+      const int64_t rate = std::max<int64_t>(context_.settings().balanceBytesPerSecond, storage::kBatchRunBytes);
+      if (!copy.runs.empty()) co_await shard.after(Duration(1s) * storage::kBatchRunBytes / rate);
     }
-    co_return true;
   }
 
   Co<Offset> askLeader(TopicIdPartition id, Offset from, storage::BatchRun run) {
@@ -194,7 +204,7 @@ class ReplacedCopies {
   Service& service_;
   admin::Context& context_;
   std::set<TopicIdPartition> replaced_;
-  std::map<std::string, Comparison> comparisons_;  // by path
+  std::map<DiskIndex, std::map<std::string, Comparison>> comparisons_;  // by the name in quarantine/
 };
 
 }  // namespace
@@ -206,14 +216,14 @@ Co<void> deleteReplacedCopies(Service& service, std::function<std::vector<std::s
   copies.noteReplaced();
   std::vector<std::string> seen;
   Duration pause = kQuarantineCheckedEvery;
-  for (Instant dueAt = shard.now();;) {
+  for (std::optional<Instant> dueAt;;) {
     co_await shard.after(kQuarantineCheckedEvery);
     if (std::vector<std::string> lines = setAside(); lines != seen) {
       seen = std::move(lines);
       pause = kQuarantineCheckedEvery;
       dueAt = shard.now();
     }
-    if (seen.empty() || shard.now() < dueAt) continue;
+    if (!dueAt || shard.now() < *dueAt) continue;
     copies.noteReplaced();
     for (const storage::DiskStatus& disk : context.disks().status()) {
       try {
@@ -223,7 +233,7 @@ Co<void> deleteReplacedCopies(Service& service, std::function<std::vector<std::s
       }
     }
     pause = std::min(2 * pause, kComparisonPauseMax);
-    dueAt = shard.now() + pause;
+    dueAt = seen.empty() ? std::nullopt : std::optional(shard.now() + pause);
   }
 }
 
