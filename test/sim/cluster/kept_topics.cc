@@ -223,6 +223,7 @@ class KeptTopicRun {
     std::vector<Broker*> victims = fleet_.shuffled();
     if (!random_.chance(1, 4)) victims.resize(1);
     if (victims.size() == 1 && !fleet_.isAlone() && random_.chance(1, 3)) {
+      wasCut_ = true;
       for (const auto& other : fleet_.brokers)
         if (other.get() != victims[0]) world.network().cut(victims[0]->node.id(), other->node.id());
     } else {
@@ -523,6 +524,7 @@ class KeptTopicRun {
     RunningProducer producer;
     RunningMember member;
     std::map<TopicId, int64_t> highestCommits = {};  // no restored offset of the group can be higher
+    std::set<std::pair<TopicId, int64_t>> excused = {};
   };
 
   Co<void> expectOf(Running& running, const char* what, std::function<bool()> holds) {
@@ -565,7 +567,8 @@ class KeptTopicRun {
     doomed_.id = id;
     running.producer.isPaused = random_.chance(1, 3);
     const std::string arguments = replaced ? kReplace : "";
-    running.member.expectRestore(id);
+    running.member.noteRestore();
+    wasCut_ = false;
     kj::Promise<void> fault = trouble();
     const Result<void> result = co_await restore(arguments);
     co_await fault;
@@ -588,7 +591,11 @@ class KeptTopicRun {
                       [&] { return running.member.hasRead(id, last); });
     co_await expectOf(running, "kept-member: the group has skipped restored records", [&] {
       const auto offsets = std::views::iota(std::min(running.highestCommits[id], last), last);
-      return std::ranges::all_of(offsets, [&](int64_t offset) { return running.member.hasRead(id, offset); });
+      return std::ranges::all_of(offsets, [&](int64_t offset) {
+        // A broker that is cut off goes on serving the namesake, from the restored offset on.
+        if (wasCut_ && replaced && running.member.hasReadAfterRestore(offset)) running.excused.emplace(id, offset);
+        return running.member.hasRead(id, offset) || running.excused.contains({id, offset});
+      });
     });
   }
 
@@ -698,6 +705,7 @@ class KeptTopicRun {
   ClusterClient* client_ = nullptr;
   TwinTables* reader_ = nullptr;
   Doomed doomed_;
+  bool wasCut_ = false;   // a broker was cut off during the last restore under running clients
   bool wasCalm_ = false;  // no fault has met the deletion
 };
 

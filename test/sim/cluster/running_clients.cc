@@ -187,7 +187,7 @@ Co<Error> RunningMember::fetch() {
   for (const record::BatchView& batch : wholeBatchesOf(reply.message)) {
     if (batch.baseOffset().value() >= limit) break;
     read_.emplace(topicId_, batch.baseOffset().value());
-    if (hasAskedSince_) read_.emplace(restored_, batch.baseOffset().value());
+    if (hasAskedSince_) readAfterRestore_.insert(batch.baseOffset().value());
     position_ = batch.nextOffset().value();
   }
   co_return Error::none;

@@ -68,9 +68,10 @@ class RunningMember final : public RunningClient {
   // The highest offset that it has tried to commit since the last call.
   int64_t takeHighestCommit() { return std::exchange(highestCommit_, position_.value_or(0)); }
 
-  // A broker that is cut off may serve the namesake from the restored offset on. Those offsets count as read.
-  void expectRestore(const TopicId& topic) {
-    restored_ = topic;
+  // Whether it has read that offset in any topic, after it has asked for its position since the last noteRestore().
+  bool hasReadAfterRestore(int64_t offset) const { return readAfterRestore_.contains(offset); }
+  void noteRestore() {
+    readAfterRestore_.clear();
     hasAskedSince_ = false;
   }
 
@@ -93,7 +94,7 @@ class RunningMember final : public RunningClient {
   int64_t committed_ = -1;
   int64_t highestCommit_ = 0;
   std::set<std::pair<TopicId, int64_t>> read_;
-  TopicId restored_;
+  std::set<int64_t> readAfterRestore_;
   bool hasAskedSince_ = false;  // for its position
 };
 
