@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/coordinators.h"
 #include "admin/lookup.h"
 #include "api/records/leaders.h"
 #include "api/routes/tables.h"
@@ -27,8 +28,10 @@ namespace {
 
 constexpr std::string_view kKeptBytesRoute = "deleted.own-bytes";
 constexpr std::string_view kKeptGroupsRoute = "deleted.own-groups";
+constexpr std::string_view kKeptCommitsRoute = "deleted.own-commits";
 constexpr std::string_view kLeaderStartsRoute = "deleted.leader-starts";
 constexpr Duration kKeptSurveyTimeout = 5s;
+constexpr Duration kCommitsAwaited = 2s;
 
 struct HiddenReplica {
   TopicIdPartition id;
@@ -94,6 +97,28 @@ Reply answerKeptGroups(Call& call) {
   co_return Json{{"items", std::move(items)}};
 }
 
+// It waits a little, because a commit takes milliseconds. A coordinator that loads may have one too.
+Reply answerKeptCommits(Call& call) {
+  using Ids = std::vector<std::string>;
+  co_await reachAskingBroker(call);
+  const auto list = [topic = topicIdArgument(call)](auto& transactions, const auto&, auto answer, auto& effects) {
+    effects.answer(std::move(answer), transactions.committingIn(topic));
+  };
+  Shard& shard = call.context.shard();
+  for (const Instant end = shard.now() + kCommitsAwaited;; co_await shard.after(50ms)) {
+    auto pending = admin::onEachShard(call.context, &admin::Context::transactionsOf,
+                                      [list](auto& there) { return admin::listLed<Ids>(there, list); });
+    Json items = Json::array();
+    bool isKnown = true;
+    for (auto& reading : pending) {
+      const Result<Ids> ids = co_await reading;
+      isKnown = isKnown && ids;
+      for (const std::string& id : ids ? *ids : Ids()) items.push_back(escapeText(id));
+    }
+    if ((isKnown && items.empty()) || shard.now() >= end) co_return Json{{"items", std::move(items)}};
+  }
+}
+
 Reply answerLeaderStarts(Call& call) {
   co_await reachAskingBroker(call);
   const TopicId topic = topicIdArgument(call);
@@ -116,6 +141,7 @@ Reply answerLeaderStarts(Call& call) {
 
 constexpr Route kKeptSurveyRoutes[] = {{.name = kKeptBytesRoute, .handle = answerKeptBytes},
                                        {.name = kKeptGroupsRoute, .handle = answerKeptGroups},
+                                       {.name = kKeptCommitsRoute, .handle = answerKeptCommits},
                                        {.name = kLeaderStartsRoute, .handle = answerLeaderStarts}};
 
 }  // namespace
@@ -164,6 +190,13 @@ Co<std::vector<std::string>> findGroupsWithKeptOffsets(Call& call, TopicId topic
   std::vector<std::string> groups = joinedRows<std::string>(replies, "items", unavailable);
   std::ranges::sort(groups);
   co_return groups;
+}
+
+Co<size_t> awaitCommits(Call& call, TopicId topic) {
+  const Json arguments = {{"topic_id", topic.toString()}, {"offset", call.context.image().offset()}};
+  const std::vector<BrokerReply> replies = co_await call.askBrokers(kKeptCommitsRoute, arguments, kKeptSurveyTimeout);
+  std::vector<NodeId> unavailable;
+  co_return joinedRows<std::string>(replies, "items", unavailable).size();
 }
 
 Co<void> reachAskingBroker(Call& call) {

@@ -116,11 +116,6 @@ class CoordinatorModule final : public Module {
     for (size_t i = 0; i < shards_.size(); ++i)
       node_.coordinators.push_back(
           {node_.partitions[i], &shards_[i]->groups, &shards_[i]->transactions, &shards_[i]->gate});
-    const coordinator::CoordinatorNode self{node_.id, node_.coordinators, node_.neighbours.get()};
-    co_await node_.onShards(shards_, [self](ShardCoordinators& shard) {
-      shard.transactions.connect(self);
-      shard.gate.connect(self);
-    });
     node_.peerHandlers.on(peer::kWriteMarker, [this](const coordinator::MarkerRequest& request) {
       return coordinator::writeMarkerHere(node_.first, node_.coordinators, request);
     });
@@ -147,9 +142,15 @@ class CoordinatorModule final : public Module {
     });
   }
 
+  Co<void> join() override {
+    co_await node_.onShards(shards_, [self = self()](ShardCoordinators& shard) {
+      shard.transactions.connect(self);
+      shard.gate.connect(self);
+    });
+  }
+
   Co<void> serve() override {
-    const coordinator::CoordinatorNode self{node_.id, node_.coordinators, node_.neighbours.get()};
-    co_await node_.onShards(shards_, [self, tiering = node_.tiering](ShardCoordinators& shard) {
+    co_await node_.onShards(shards_, [self = self(), tiering = node_.tiering](ShardCoordinators& shard) {
       shard.retention.start(self, std::bind_front(tieredObjectsOf, tiering.empty() ? nullptr : tiering[shard.index]));
     });
   }
@@ -164,6 +165,10 @@ class CoordinatorModule final : public Module {
   }
 
  private:
+  coordinator::CoordinatorNode self() {
+    return {node_.id, node_.coordinators, node_.neighbours.get(), node_.controller.get()};
+  }
+
   std::vector<ShardCoordinators*> shards_;
 };
 

@@ -126,8 +126,15 @@ void ActiveController::follows() {
 
 Co<void> ActiveController::handOver() {
   const auto best = voters_.successor(local_.core(), shard_.now());
-  if (!best || !local_.driver()->transfer(best->id)) co_return;
   Instant end = shard_.now() + kHandOverWithin;
+  // After the only voter has stopped, nobody can tell the observers its last decisions.
+  const auto isBehind = [this, decided = local_.core().commitIndex()](const auto& member) {
+    const raft::Progress* progress = local_.core().progressOf(member.replica.id);
+    return progress != nullptr && progress->commitTold < decided && peers_->directoryOf(member.replica.id);
+  };
+  while (!best && shard_.now() < end && std::ranges::any_of(local_.core().membership().members, isBehind))
+    co_await shard_.after(5ms);
+  if (!best || !local_.driver()->transfer(best->id)) co_return;
   while (isLeading_ && shard_.now() < end) co_await local_.changed().exclusiveJoin(shard_.after(end - shard_.now()));
 }
 
@@ -460,6 +467,7 @@ struct ActiveController::Dispatch {
   Answer operator()(const EraseRecordsRequest& r) const { return plan(&Planner::eraseRecords, r); }
   Answer operator()(const RestoreKeptTopicRequest& r) const { return plan(&Planner::restoreKeptTopic, r); }
   Answer operator()(const EraseKeptTopicsRequest& r) const { return plan(&Planner::eraseKeptTopics, r); }
+  Answer operator()(const KeepCommitRequest& r) const { return plan(&Planner::keepCommit, r); }
   Answer operator()(const AlterLinkRequest& r) const { return plan(&Planner::alterLink, r); }
   Answer operator()(const RestoreFromStoreRequest& r) const { return plan(&Planner::restoreFromStore, r); }
   Answer operator()(const ElectLeadersRequest& r) const { return self.electLeaders(r, ticket); }

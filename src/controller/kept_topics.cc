@@ -29,6 +29,7 @@ class PartitionRestorer {
         former_(*kept.topic->partition(index)),
         head_(kept.tierHeads.contains(index) ? *kept.tierHeads.at(index) : metadata::TierHead()),
         hidden_(kept.hidden.contains(index) ? kept.hidden.at(index) : nullptr),
+        committers_(kept.committers),
         candidates_(candidatesOf(former_)),
         copies_(std::move(copies)),
         reporters_(reporters),
@@ -46,6 +47,8 @@ class PartitionRestorer {
     if (hidden_) restored.start = std::clamp(hidden_->start, restored.start, restored.end);
     restored.localStart = copy != nullptr && copy->end >= tieredEnd ? std::min(copy->start, tieredEnd) : tieredEnd;
     if (copy != nullptr) restored.aborted = copy->transactions;
+    std::erase_if(restored.aborted,
+                  [this](const auto& open) { return std::ranges::count(committers_, open.producer); });
     if (!isComplete) restored.missing = describeMissing(copy, restored.end);
 
     // The leader is in sync alone, because an election among the copies could choose a shorter one.
@@ -58,6 +61,7 @@ class PartitionRestorer {
     state.restoredEpoch = state.leaderEpoch = state.leaderEpoch + 1;
     state.partitionEpoch = former_.partitionEpoch + 1;
     state.cutHidden = former_.cutHidden;
+    state.committers = committers_;
     state.diverged = former_.diverged;
     for (const NodeId node : former_.replicas)
       if (!isComplete && std::ranges::count(state.diverged, node) == 0) state.diverged.push_back(node);
@@ -170,6 +174,7 @@ class PartitionRestorer {
   const metadata::Partition& former_;
   const metadata::TierHead head_;
   const metadata::HiddenRef hidden_;
+  const std::vector<ProducerId>& committers_;
   const std::vector<NodeId> candidates_;
   const Copies copies_;
   const std::set<NodeId>& reporters_;
@@ -343,6 +348,15 @@ Plan<Result<void>> Planner::eraseKeptTopics(Now now, const EraseKeptTopicsReques
     if (const metadata::KeptTopicRef kept = now.image.keptTopic(id)) addErasure(plan.records, *kept);
   if (!plan.records.empty() && now.space == Space::none) return {noSpace(), {}};
   return plan;
+}
+
+Plan<Result<void>> Planner::keepCommit(Now now, const KeepCommitRequest& request) const {
+  const metadata::KeptTopicRef kept = now.image.keptTopic(request.topic);
+  if (!kept || kept->topic->restoredEpoch() != request.restoredEpoch)
+    return {failure(Error::unknownTopicId, "the topic has been restored or erased meanwhile"), {}};
+  if (std::ranges::count(kept->committers, request.producer) > 0) return {};
+  if (now.space == Space::none) return {noSpace(), {}};
+  return {{}, {metadata::KeptTopicRecord{.topicId = request.topic, .committers = {request.producer.value()}}}};
 }
 
 Plan<std::monostate> Planner::expireKeptTopics(Now now) const {

@@ -117,6 +117,7 @@ class Planner {
   // kept_topics.cc: deleted topics.
   Plan<Result<void>> restoreKeptTopic(Now now, const RestoreKeptTopicRequest& request) const;
   Plan<Result<void>> eraseKeptTopics(Now now, const EraseKeptTopicsRequest& request) const;
+  Plan<Result<void>> keepCommit(Now now, const KeepCommitRequest& request) const;
   Plan<std::monostate> expireKeptTopics(Now now) const;
 
   // planner_link.cc

@@ -363,6 +363,14 @@ struct EraseKeptTopicsRequest {
   std::vector<TopicId> topics;
 };
 
+// A transaction has committed after the deletion of a topic that it had written to. A restore commits it there too.
+// UNKNOWN_TOPIC_ID: the topic is no longer kept from that deletion.
+struct KeepCommitRequest {
+  TopicId topic;
+  LeaderEpoch restoredEpoch{0};  // of the topic
+  ProducerId producer = kNoProducer;
+};
+
 // ElectLeaders (KIP-460).
 struct ElectLeadersRequest {
   std::vector<TopicPartition> partitions;
@@ -566,7 +574,7 @@ using Request =
                  UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest, WithdrawReplicasRequest,
                  NodeSettings, AlterTierRequest, RestoreFromStoreRequest, AlterSecurityRequest, AlterLinkRequest,
                  AlterHiddenRequest, RestoreRecordsRequest, EraseRecordsRequest, RestoreKeptTopicRequest,
-                 EraseKeptTopicsRequest, DescribeBalanceRequest>;
+                 EraseKeptTopicsRequest, DescribeBalanceRequest, KeepCommitRequest>;
 using Response =
     std::variant<CreateTopicsResponse, DeleteTopicsResponse, CreatePartitionsResponse, AlterConfigsResponse,
                  EnsureTopicsResponse, ProducerIdBlock, RegisteredBroker, BrokerState, AlterPartitionsResponse,

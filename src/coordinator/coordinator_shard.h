@@ -4,6 +4,10 @@
 
 #include "base/types.h"
 
+namespace mq::controller {
+class Controller;
+}
+
 namespace mq::replica {
 class Partitions;
 }
@@ -26,6 +30,7 @@ struct CoordinatorNode {
   NodeId id = kNoNode;
   std::vector<CoordinatorShard> shards;  // by index
   RemoteCoordinators* others = nullptr;  // on shard 0; null: the node is alone
+  controller::Controller* controller = nullptr;
 };
 
 }  // namespace mq::coordinator

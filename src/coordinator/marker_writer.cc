@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "controller/controller.h"
 #include "coordinator/group_coordinator.h"
 #include "record/builder.h"
 
@@ -14,6 +15,13 @@ constexpr Duration kLongestPause = 1s;
 constexpr Duration kTellAfter = 10s;
 constexpr Duration kRemoteWithin = 30s;   // one attempt
 constexpr Duration kTogetherWithin = 2s;  // after that, no partition waits for the others of its leader
+constexpr int32_t kKeptWithinMs = 60'000;
+
+// It has been deleted since the transaction added it, and not for good.
+bool mayLackMarkers(const metadata::Image& image, const AddedTopic& added) {
+  const metadata::TopicRef live = image.topic(added.id);
+  return live ? live->restoredEpoch() != added.restoredEpoch : image.keptTopic(added.id) != nullptr;
+}
 
 kj::Promise<Result<void>> append(Shard& shard, replica::Partition& partition, const TransactionMarker& marker) {
   auto type = marker.commits ? record::ControlType::commit : record::ControlType::abort;
@@ -114,7 +122,20 @@ Co<void> MarkerWriter::run(EndedTransaction ended) {
   std::vector<kj::Promise<void>> leaders;
   for (auto& [leader, share] : shares) leaders.push_back(writeShare(ended, leader, std::move(share)));
   for (auto& leader : leaders) co_await leader;
+  for (const auto& [name, topic] : ended.topics)
+    if (ended.commits && mayLackMarkers(*feed_.image(), topic)) co_await keepCommit(ended, name, topic);
   done_(ended.transactionalId, ended.producer);
+}
+
+// The producer's next transaction has not begun. So one that is open in that topic is this one.
+Co<void> MarkerWriter::keepCommit(const EndedTransaction& ended, const std::string& name, const AddedTopic& topic) {
+  controller::ControllerClient client = controller::ControllerClient(shard_, *node_.controller).within(kKeptWithinMs);
+  const auto kept =
+      co_await client.ask(controller::KeepCommitRequest{topic.id, topic.restoredEpoch, ended.producer.id});
+  if (kept) co_return;
+  shard_.log().warning("marker-refused",
+                       "{}: the transaction of producer {} has committed, but a restore of {} may abort its part: {}",
+                       ended.transactionalId, ended.producer.id, name, kept.failure().message);
 }
 
 Co<void> MarkerWriter::writeShare(const EndedTransaction& ended, NodeId leader, Share share) {

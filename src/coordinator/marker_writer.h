@@ -38,6 +38,7 @@ class MarkerWriter final : public MarkerOutbox {
 
  private:
   Co<void> run(EndedTransaction ended);
+  Co<void> keepCommit(const EndedTransaction& ended, const std::string& name, const AddedTopic& topic);
   std::optional<std::pair<NodeId, MarkerRequest>> requestFor(const EndedTransaction& ended,
                                                              const TopicPartition& partition) const;
   struct Share {  // of one leader

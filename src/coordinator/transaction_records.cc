@@ -45,6 +45,12 @@ LogRecord transactionRecord(std::string_view transactionalId, const Transaction&
       if (topics.empty() || topics.back().topic != topic) topics.emplace_back().topic = topic;
       topics.back().partitionIds.push_back(partition);
     }
+    for (auto& stored : topics) {
+      const auto added = transaction.topics.find(stored.topic);
+      if (added == transaction.topics.end()) continue;
+      stored.topicId = added->second.id;
+      stored.restoredEpoch = added->second.restoredEpoch.value();
+    }
   }
   value.transactionLastUpdateTimestampMs = transaction.updated.value();
   value.transactionStartTimestampMs = transaction.started.value();
@@ -86,8 +92,10 @@ Result<Transaction> readTransaction(Bytes bytes) {
   transaction.timeoutMs = value->transactionTimeoutMs;
   transaction.state = static_cast<TransactionState>(value->transactionStatus);
   if (value->transactionPartitions) {
-    for (const auto& topic : *value->transactionPartitions)
+    for (const auto& topic : *value->transactionPartitions) {
       for (int32_t partition : topic.partitionIds) transaction.partitions.insert({topic.topic, partition});
+      if (!topic.topicId.isZero()) transaction.topics[topic.topic] = {topic.topicId, LeaderEpoch(topic.restoredEpoch)};
+    }
   }
   transaction.updated = WallMs(value->transactionLastUpdateTimestampMs);
   transaction.started = WallMs(value->transactionStartTimestampMs);

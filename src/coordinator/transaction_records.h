@@ -1,6 +1,7 @@
 // The records of __transaction_state, in Kafka's format: the whole state of one transactional id. Key: int16 type, then
 // fields; value: int16 version, then fields; no value forgets the id.
 #pragma once
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -27,6 +28,14 @@ std::optional<TransactionState> transactionStateOf(std::string_view name);
 // From this version of a client's transactions on each one has an epoch of its own (KIP-890).
 inline constexpr int16_t kEpochPerTransaction = 2;
 
+// The topic that had a name when a transaction added it.
+struct AddedTopic {
+  TopicId id;
+  LeaderEpoch restoredEpoch{0};
+  friend bool operator==(const AddedTopic&, const AddedTopic&) = default;
+};
+using AddedTopics = std::map<std::string, AddedTopic>;
+
 struct Transaction {
   ProducerId producer = kNoProducer;
   ProducerId previous = kNoProducer;  // before the last change; equal to producer but right after a change of that
@@ -35,6 +44,7 @@ struct Transaction {
   int32_t timeoutMs = 0;
   TransactionState state = TransactionState::empty;
   std::set<TopicPartition> partitions;
+  AddedTopics topics = {};  // of those partitions; 0.10.0 and Kafka do not store them
   WallMs updated = kNoTimestamp;
   WallMs started = kNoTimestamp;
   int16_t clientVersion = 0;

@@ -17,7 +17,7 @@ constexpr size_t kRecordsPerStep = 100;  // of time-outs and forgotten ids
 
 uint64_t memoryOf(const std::string& id, const Transaction& transaction) {
   constexpr uint64_t kIdBytes = 350, kPartitionBytes = 120;
-  return kIdBytes + id.size() + kPartitionBytes * transaction.partitions.size();
+  return kIdBytes + id.size() + kPartitionBytes * (transaction.partitions.size() + transaction.topics.size());
 }
 
 bool isForgettable(const Transaction& transaction) {
@@ -25,15 +25,16 @@ bool isForgettable(const Transaction& transaction) {
          transaction.state == State::completeAbort;
 }
 
-// What it wrote before the restore is aborted, or lies in another topic of that name. The time of a restore is the
-// controller's, and counts only once this clock is near it.
-bool isCutByRestore(const Transaction& transaction, const Now& now) {
-  constexpr int64_t kClockSkewMs = 5000;
-  return transaction.state == State::ongoing &&
-         std::ranges::any_of(transaction.partitions, [&](const TopicPartition& name) {
-           const metadata::TopicRef topic = now.image.topic(name.topic);
-           return topic && transaction.updated < topic->restored && topic->restored <= now.wall + kClockSkewMs;
-         });
+// Whether a commit could not make the transaction whole: a restore has aborted a part, or its records may lie in two
+// topics of one name. A deletion for good takes its part, as in Kafka, unless a restored topic could get the rest.
+bool isCut(const Transaction& transaction, const metadata::Image& image) {
+  return std::ranges::any_of(transaction.topics, [&](const auto& row) {
+    const auto& [name, added] = row;
+    const metadata::KeptTopicRef kept = image.keptTopic(added.id);
+    const metadata::TopicRef same = kept ? kept->topic : image.topic(added.id), holder = image.topic(name);
+    if (same && same->restoredEpoch() != added.restoredEpoch) return true;
+    return holder && holder->id != added.id && (kept || holder->wasRestored());
+  });
 }
 
 // EndTxn is answered before its markers are written, so the producer may have begun its next transaction.
@@ -53,6 +54,9 @@ Result<Transaction> added(const Transaction& before, const Transactions::Add& as
   after.partitions.insert(asked.partitions.begin(), asked.partitions.end());
   if (before.state == State::ongoing && after.partitions.size() == before.partitions.size()) return after;
   if (before.state != State::ongoing) after.started = now.wall;
+  for (const TopicPartition& partition : asked.partitions)
+    if (const metadata::TopicRef topic = now.image.topic(partition.topic))
+      after.topics.try_emplace(topic->name, topic->id, topic->restoredEpoch());
   after.previous = before.producer;
   after.state = State::ongoing;
   after.clientVersion = asked.clientVersion;
@@ -137,6 +141,7 @@ void Transactions::init(const Init& asked, const Now& now, Answer<GivenProducer>
   after.timeoutMs = asked.timeoutMs;
   after.state = State::empty;
   after.partitions.clear();
+  after.topics.clear();
   after.started = kNoTimestamp;
   after.updated = now.wall;
   write(asked.id, after, effects);
@@ -159,7 +164,6 @@ void Transactions::add(Add asked, const Now& now, Answer<Left> answer, Effects& 
   auto after = added(before, asked, now);
   if (!after) return effects.answer(std::move(answer), after.failure());
   if (*after != before) {
-    if (isCutByRestore(before, now)) after->updated = before.updated;  // so that its commit is still refused
     LogRecord record = transactionRecord(asked.id, *after);
     // The records that end the transaction have a few more fields, and must fit too.
     if (Error error = effects.admit(record.sizeBytes() + kEndFieldsBytes, Error::unknownServerError);
@@ -193,7 +197,8 @@ EndedTransaction Transactions::endedOf(const std::string& id, const Transaction&
           .producer = {transaction.producer, transaction.epoch},
           .commits = transaction.state == State::prepareCommit,
           .clientVersion = transaction.clientVersion,
-          .partitions = {transaction.partitions.begin(), transaction.partitions.end()}};
+          .partitions = {transaction.partitions.begin(), transaction.partitions.end()},
+          .topics = transaction.topics};
 }
 
 void Transactions::prepare(const std::string& id, Entry& entry, Transaction next, bool commits, const Now& now,
@@ -245,7 +250,7 @@ void Transactions::end(const End& asked, const Now& now, Answer<GivenProducer> a
   bool begins = false;  // aborts a transaction in which nothing was written that the coordinator heard of
   switch (before.state) {
     case State::ongoing:
-      if (!asked.commits || !isCutByRestore(before, now)) break;
+      if (!asked.commits || !isCut(before, now.image)) break;
       // After either error, a client aborts and goes on.
       return effects.answer(std::move(answer), bumps ? Error::transactionAbortable : Error::unknownProducerId);
     case State::prepareCommit:
@@ -319,6 +324,7 @@ void Transactions::complete(const std::string& id, const ProducerEpoch& producer
     next.epoch = 0;
   }
   next.partitions.clear();
+  next.topics.clear();
   next.updated = now.wall;
   write(id, next, effects);
 
@@ -385,6 +391,16 @@ void Transactions::list(const wire::ListTransactionsRequest& filter, const Now& 
     effects.after = std::max(effects.after, entry.written);
   }
   effects.answer(std::move(answer), std::move(listed));
+}
+
+std::vector<std::string> Transactions::committingIn(const TopicId& topic) const {
+  std::vector<std::string> ids;
+  for (const auto& [id, entry] : entries_) {
+    const auto isIt = [&topic](const auto& row) { return row.second.id == topic; };
+    if (entry.transaction.state == State::prepareCommit && std::ranges::any_of(entry.transaction.topics, isIt))
+      ids.push_back(id);
+  }
+  return ids;
 }
 
 // --- log

@@ -47,6 +47,7 @@ struct EndedTransaction {
   bool commits = false;
   int16_t clientVersion = 0;
   std::vector<TopicPartition> partitions;
+  AddedTopics topics = {};
 };
 
 // Writes markers until every one is committed, then has Transactions::complete() called.
@@ -111,6 +112,9 @@ class Transactions final : public StateMachine {
   void describe(const std::string& id, Answer<Described> answer, Effects& effects);
   using Listed = std::vector<wire::ListTransactionsResponse::TransactionState>;
   void list(const wire::ListTransactionsRequest& filter, const Now& now, Answer<Listed> answer, Effects& effects);
+
+  // The ids whose commit is decided but not complete, and has that topic.
+  std::vector<std::string> committingIn(const TopicId& topic) const;
 
   void expireIdsSoon(const Now& now) { nextForgetting_ = now.instant; }
 

@@ -39,6 +39,7 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->away = toNodes(from.away);
   partition->substitutes = toNodes(from.substitutes);
   partition->restoredEpoch = LeaderEpoch(from.restoredEpoch);
+  for (const int64_t producer : from.committers) partition->committers.emplace_back(producer);
   partition->moveGoal =
       static_cast<MoveGoal>(std::clamp<int8_t>(from.moveGoal, 0, std::to_underlying(MoveGoal::spread)));
   const std::vector<int64_t>& cuts = from.cutHidden;
@@ -286,14 +287,20 @@ class Applier {
   }
 
   void operator()(const KeptTopicRecord& record) {
-    const TopicRef topic = now_->topic(record.topicId);
-    if (!topic) return;
-    auto kept = std::make_shared<KeptTopic>(now_->stateOf(topic));
-    kept->deleted = WallMs(record.deleted);
-    kept->retention = {record.retentionMs, record.retentionBytes};
-    now_->keptTopics_.set(topic->id, std::move(kept));
-    keptTouched_.insert(topic->id);
-    remove(topic);
+    std::shared_ptr<KeptTopic> kept;
+    if (const TopicRef topic = now_->topic(record.topicId)) {
+      kept = std::make_shared<KeptTopic>(now_->stateOf(topic));
+      kept->deleted = WallMs(record.deleted);
+      kept->retention = {record.retentionMs, record.retentionBytes};
+    } else if (const KeptTopicRef before = now_->keptTopic(record.topicId)) {
+      kept = std::make_shared<KeptTopic>(*before);
+    } else {
+      return;
+    }
+    for (const int64_t producer : record.committers) kept->committers.emplace_back(producer);
+    now_->keptTopics_.set(record.topicId, std::move(kept));
+    keptTouched_.insert(record.topicId);
+    if (const TopicRef topic = now_->topic(record.topicId)) remove(topic);
   }
 
   void operator()(const ConfigRecord& record) {
@@ -574,6 +581,7 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.absentDirectories = encodeAbsentDirectories(from.absentDirectories);
   record.away = toNumbers(from.away);
   record.restoredEpoch = from.restoredEpoch.value();
+  for (const ProducerId producer : from.committers) record.committers.push_back(producer.value());
   for (const auto& [first, records] : from.cutHidden)
     record.cutHidden.insert(record.cutHidden.end(), {first.value(), records.to.value(), records.epoch.value()});
   return record;
@@ -647,7 +655,9 @@ std::vector<Record> recordsOf(const Image& image) {
   // Before the live topics, which may have their names.
   for (auto& [id, kept] : image.keptTopics()) {
     std::ranges::move(recordsCreating(*kept), std::back_inserter(records));
-    records.push_back(KeptTopicRecord{id, kept->deleted.value(), kept->retention.ms, kept->retention.bytes, {}});
+    KeptTopicRecord deletion{id, kept->deleted.value(), kept->retention.ms, kept->retention.bytes, {}};
+    for (const ProducerId producer : kept->committers) deletion.committers.push_back(producer.value());
+    records.emplace_back(std::move(deletion));
   }
   for (auto& [name, topic] : image.topics()) addRecordsOf(*topic, records);
   for (auto& [resource, configs] : image.allConfigs())

@@ -57,6 +57,7 @@ struct Partition {
   MoveGoal moveGoal = MoveGoal::none;     // of the reassignment under way
   // Replicas that the controller has put into a rack that the partition had already. It moves them out again.
   std::vector<NodeId> substitutes = {};
+  std::vector<ProducerId> committers = {};  // those of KeptTopic at the last restore
 
   bool isAway(NodeId node) const { return std::find(away.begin(), away.end(), node) != away.end(); }
   // Those that are being added do not count: a reassignment changes it only when all its replicas are in sync.
@@ -74,7 +75,9 @@ struct Topic {
   std::vector<std::string> formerNames = {};  // before it was restored under other ones
   WallMs idRefusedUntil{0};                   // until then, a client may still take its id for that of the former name
 
-  bool wasRestored() const { return !partitions.empty() && partitions.front()->restoredEpoch > LeaderEpoch(0); }
+  // Each restore raises it.
+  LeaderEpoch restoredEpoch() const { return partitions.empty() ? LeaderEpoch(0) : partitions.front()->restoredEpoch; }
+  bool wasRestored() const { return restoredEpoch() > LeaderEpoch(0); }
   int32_t partitionCount() const { return static_cast<int32_t>(partitions.size()); }
   const Partition* partition(int32_t index) const {  // null: no such partition
     return index >= 0 && index < partitionCount() ? partitions[static_cast<size_t>(index)].get() : nullptr;
@@ -173,6 +176,8 @@ struct KeptTopic {
   std::map<int32_t, HiddenRef> hidden;
   WallMs deleted{0};
   Retention retention;  // the former one
+  // Producers whose transactions have committed too late for their markers. A restore aborts the other open ones.
+  std::vector<ProducerId> committers = {};
 
   WallMs expiry(int64_t windowMs) const;  // after the window or the retention time, whichever is shorter
   int64_t lifetimeMs() const { return deleted - topic->created; }

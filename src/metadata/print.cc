@@ -44,6 +44,7 @@ std::string printPartition(const Partition& p) {
   if (p.moveGoal != MoveGoal::none) text += fmt::format(" moveGoal={}", nameOf(p.moveGoal));
   if (!p.substitutes.empty()) text += " substitutes=" + numbers(p.substitutes);
   if (p.restoredEpoch > LeaderEpoch(0)) text += fmt::format(" restoredEpoch={}", p.restoredEpoch);
+  for (const ProducerId producer : p.committers) text += fmt::format(" committer={}", producer);
   return text;
 }
 
@@ -88,6 +89,7 @@ std::string print(const Image& image) {
   for (auto& [id, kept] : image.keptTopics()) {
     text += fmt::format("kept-topic {} {} deleted={} retentionMs={} retentionBytes={}\n", kept->topic->name, id,
                         kept->deleted, kept->retention.ms, kept->retention.bytes);
+    for (const ProducerId producer : kept->committers) text += fmt::format("  committer {}\n", producer);
     for (const Record& record : recordsCreating(*kept)) text += "  " + print(record) + '\n';
   }
   for (const Record& record : recordsOf(image.links())) text += print(record) + '\n';

@@ -40,6 +40,7 @@ struct Request {
     restoreKeptTopic @26 :RestoreKeptTopicRequest;
     eraseKeptTopics @27 :EraseKeptTopicsRequest;
     describeBalance @28 :Void;
+    keepCommit @29 :KeepCommitRequest;
   }
 }
 
@@ -541,6 +542,12 @@ struct RestoreKeptTopicRequest {
 
 struct EraseKeptTopicsRequest {
   topics @0 :List(Data);
+}
+
+struct KeepCommitRequest {
+  topic @0 :Data;
+  restoredEpoch @1 :Int32;
+  producer @2 :Int64;
 }
 
 # --- ACLs, users and quotas

@@ -264,6 +264,7 @@ MQ_MEMBERS(storage::KeptCopy, partition, start, end, highWatermark, lastEpoch, l
 MQ_MEMBERS(KeptReport, broker, brokerEpoch, copies)
 MQ_MEMBERS(RestoreKeptTopicRequest, id, name, keepsAll, acceptsLoss, reports, replaces)
 MQ_MEMBERS(EraseKeptTopicsRequest, topics)
+MQ_MEMBERS(KeepCommitRequest, topic, restoredEpoch, producer)
 
 // --- links
 
@@ -353,7 +354,7 @@ void members(Fields& field, JoinRequest& request) {
 // --- all requests and responses
 
 void members(Fields& field, controller::Request& request) {
-  static_assert(std::variant_size_v<controller::Request> == 27, "each alternative needs a row");
+  static_assert(std::variant_size_v<controller::Request> == 28, "each alternative needs a row");
   const auto* election = std::get_if<ElectLeadersRequest>(&request);
   if (field.isChosen("previewElection", election != nullptr && election->isPreview)) {
     field("previewElection", field.chosen<ElectLeadersRequest>(request));
@@ -387,6 +388,7 @@ void members(Fields& field, controller::Request& request) {
   field.choice<RestoreKeptTopicRequest>("restoreKeptTopic", request);
   field.choice<EraseKeptTopicsRequest>("eraseKeptTopics", request);
   field.choice<DescribeBalanceRequest>("describeBalance", request);
+  field.choice<KeepCommitRequest>("keepCommit", request);
 }
 
 void members(Fields& field, controller::Response& response) {

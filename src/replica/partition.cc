@@ -68,6 +68,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   adding_ = assignment.adding;
   isBalancing_ = assignment.moveGoal != metadata::MoveGoal::none;
   restoredEpoch_ = assignment.restoredEpoch;
+  committers_ = assignment.committers;
   hidden_.setCuts(assignment.cutHidden);
   // A follower that is no longer in sync or eligible is checked for a missed recall at its next fetch.
   const bool rechecks = asLeader_.setEligible(assignment) && wasLeader && tierHead()->sequence > 0;
@@ -87,7 +88,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   callHealer();
   if (isLeader()) {
     asLeader_.lead(assignment, isNews);
-    if (isNews) abortTransactionsOfDeletion();
+    if (isNews) endTransactionsOfDeletion();
   } else if (isNews) {
     if (wasLeader) asLeader_.resign();
     if (wasLeader) endWaits();

@@ -388,7 +388,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // Where the records of an epoch end here, of our leader epoch or an earlier one; -1: nothing is known of it.
   EpochEnd boundaryOf(LeaderEpoch epoch) const;
   bool isFollower() const { return !stopped_ && leader_ != self_ && leader_ != kNoNode; }
-  void abortTransactionsOfDeletion();
+  void endTransactionsOfDeletion();
   void endRemovals();
   void limitRemovals();
   void endWaits();
@@ -431,7 +431,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
 
   NodeId leader_ = kNoNode;
   LeaderEpoch leaderEpoch_ = kNoLeaderEpoch;
-  LeaderEpoch restoredEpoch_{0};  // see metadata::Partition
+  LeaderEpoch restoredEpoch_{0};  // see metadata::Partition, also for the next
+  std::vector<ProducerId> committers_;
   std::vector<NodeId> replicas_;
   std::vector<NodeId> adding_;
   bool isBalancing_ = false;

@@ -112,7 +112,7 @@ kj::Promise<Result<void>> Partition::seedFromTier(TierSeed seed) {
       if (seeded && self->isLeader()) self->asLeader_.beginEpoch(self->followers().inSync(), self->partitionEpoch());
       const LeaderEpoch epoch = self->leaderEpoch_;
       self->cutDone(seeded);
-      if (self->leaderEpoch_ == epoch) self->abortTransactionsOfDeletion();
+      if (self->leaderEpoch_ == epoch) self->endTransactionsOfDeletion();
       self->asLeader_.advanceHighWatermark();
       self->tierChanged();
       self->watcher_.changed(*self);

@@ -108,6 +108,52 @@ def test_a_transaction_that_has_written_to_a_replaced_topic_cannot_commit():
         assert producer.end(True) == UNKNOWN_PRODUCER_ID and producer.end(False) == 0
 
 
+def test_a_restore_commits_the_transactions_that_have_committed_since_the_deletion():
+    with Node(*FAST) as node:
+        for topic in "t", "other":
+            node.mq("topic", "create", topic)
+        paid, undone = Producer(node, "paid").init(), Producer(node, "undone").init()
+        for producer in paid, undone:
+            for topic in "t", "other":
+                assert producer.add(topic, [0]) == 0 and producer.write(topic, 0, [producer.name.encode()]) == 0
+        node.mq("topic", "delete", "t", "--yes")
+        original = rows(node, "topic", "list", "--deleted")[0]["id"]
+        assert paid.end(True) == 0 and undone.end(False) == 0
+        # This commit has the epoch of the aborted transaction, and a topic of the same name.
+        node.mq("topic", "create", "t")
+        undone.sequences.clear()
+        assert undone.add("t", [0]) == 0 and undone.write("t", 0, [b"later"]) == 0 and undone.end(True) == 0
+        node.stop()
+        warnings = node.start().mq("topic", "restore", "t", "--replace").stderr
+        assert f"producer {undone.id}," in warnings and f"producer {paid.id}," not in warnings
+        assert eventually(lambda: settled(node, [("t", 0), ("other", 0)]), WITHIN)
+        assert visible(node, "t", 0) == visible(node, "other", 0) == [b"paid"]
+
+        # The next deletion does not remember that commit.
+        paid.lost()
+        assert paid.add("t", [0]) == 0 and paid.write("t", 0, [b"open"]) == 0
+        node.mq("topic", "delete", "t", "--yes")
+        node.mq("topic", "restore", "t", f"--id={original}")
+        assert eventually(lambda: settled(node, [("t", 0)]), WITHIN) and visible(node, "t", 0) == [b"paid"]
+
+
+def test_a_restore_waits_for_a_commit_that_is_under_way():
+    with Quorum(1, *FAST, *settings(transaction_state_log_replication_factor=1)) as cluster:
+        node = cluster[1]
+        producer = Producer(node, "x").init()
+        other = cluster.add(2)
+        place(node, "t", [1])
+        place(node, "far", [2])
+        assert producer.add("t", [0]) == 0 and producer.add("far", [0]) == 0 and producer.write("t", 0, [b"debit"]) == 0
+        other.stop()
+        node.mq("topic", "delete", "t", "--yes")
+        assert producer.end(True) == 0
+        assert "still committing" in refusal(node, "t")
+        other.start()
+        assert eventually(lambda: node.mq("topic", "restore", "t", check=False).returncode == 0, WITHIN)
+        assert eventually(lambda: settled(node, [("t", 0)]), WITHIN) and visible(node, "t", 0) == [b"debit"]
+
+
 def test_a_fetch_session_does_not_follow_its_topic_to_another_name():
     with cluster_with_users(1, "app") as cluster:
         node = cluster[1]

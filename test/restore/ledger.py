@@ -93,12 +93,10 @@ class Ledger:
                 yield group, f"it read {value} at {offset}, where no topic has it"
 
     def fault_of(self, transaction, topics):
-        """A deletion takes its part of an open transaction with it, as in Kafka, and the rest may be committed in the namesake."""
         counts = {topic: sum(value in contents for value in transaction.values) for topic, contents in topics.items()}
-        was_cut = any(phase.is_accident for phase in self.during(transaction))
         if not transaction.is_committed:
             return "an aborted transaction is visible" if any(counts.values()) else None
         for topic, count in counts.items():
-            if 0 < count < len(transaction.values) and not (was_cut and topic == NAMESAKE):
+            if 0 < count < len(transaction.values):
                 return f"half a transaction is in {topic}"
-        return None if was_cut or any(counts.values()) else "a committed transaction is lost"
+        return None if any(counts.values()) else "a committed transaction is lost"

@@ -14,7 +14,6 @@ from support.tiered import rows, settings
 from support.wire import eventually
 
 WITHOUT_GO = ["java", "librdkafka", "aiokafka"]
-REPEATABLE = [name for name in HABITS if name != "busy"]
 QUICK = settings(group_initial_rebalance_delay_ms=0, group_consumer_heartbeat_interval_ms=500, group_consumer_min_heartbeat_interval_ms=500,
                  offsets_topic_num_partitions=3, transaction_state_log_num_partitions=3, shards=2)
 
@@ -96,7 +95,7 @@ def another_name(libraries, habits):
 
 
 def test_a_topic_that_was_created_again_is_swapped_and_swapped_back():
-    replace_and_take_back(WITHOUT_GO, REPEATABLE)
+    replace_and_take_back(WITHOUT_GO, HABITS)
 
 
 def test_no_write_reaches_a_topic_that_was_restored_under_another_name():

@@ -214,7 +214,7 @@ class Scene:
         The groups then get to a position in the namesake that lies between their offset in the original and its end.
         So a member that keeps this position after the restore skips records.
         """
-        with self.change("the accident", NAMESAKE, self.with_habits(["idempotent", "open"]), is_accident=True):
+        with self.change("the accident", NAMESAKE, self.with_habits(["idempotent", "open", "busy"]), is_accident=True):
             yield
         self.write([one for one in self.producers if not one.habit.sleeps])
         self.fill(50)

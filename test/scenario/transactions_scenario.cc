@@ -3,7 +3,7 @@
 //
 //   settings KEY=MS ...         timeout-max, abort-every, id-expiration, forget-every
 //   level N                     finalized transaction.version
-//   restored TOPIC [MS]         the topic is restored now, by a controller whose clock is so far ahead
+//   topic create|keep|erase|restore NAME      keep and erase delete it; restore brings back the first one that is kept
 //   ids none|FIRST              fresh producer ids are refused, or begin there
 //   init ID [timeout=MS] [id=P epoch=E]
 //   add ID id=P epoch=E [v=N] TOPIC-PARTITION ...        AddPartitionsToTxn, or with v=2 a batch
@@ -139,7 +139,7 @@ class TransactionsWorld {
     const std::string& verb = command.verb;
     if (verb == "settings") return set(command);
     if (verb == "level") return setLevel(static_cast<int16_t>(numberOf(command.word(0))));
-    if (verb == "restored") return restore(command);
+    if (verb == "topic") return changeTopic(command.word(0), command.word(1));
     if (verb == "ids") return setIds(command.word(0));
     if (verb == "pass") return pass(durationOf(command.word(0)));
     if (verb == "list") return list(command);
@@ -197,12 +197,20 @@ class TransactionsWorld {
     transactions_->loaded(now());
   }
 
-  void restore(const Command& command) {
-    const WallMs at = now().wall + (command.plain.size() > 1 ? numberOf(command.word(1)) : 0);
-    const Uuid id = random_.uuid();
-    const std::vector<metadata::Record> records = {
-        metadata::TopicRecord{.topicId = id, .name = command.word(0), .restored = at.value()},
-        metadata::PartitionsRecord{id, 0, {{}}, {}}};
+  void changeTopic(const std::string& how, const std::string& name) {
+    std::vector<metadata::Record> records;
+    if (how == "keep") {
+      kept_.try_emplace(name, image_->topic(name)->id);
+      records = {metadata::KeptTopicRecord{.topicId = image_->topic(name)->id}};
+    } else if (how == "erase") {
+      records = {metadata::RemoveTopicRecord{image_->topic(name)->id, {}}};
+    } else {
+      const bool restores = how == "restore";
+      const Uuid id = restores ? kept_.extract(name).mapped() : random_.uuid();
+      records = {
+          metadata::TopicRecord{.topicId = id, .name = name},
+          metadata::PartitionsRecord{id, 0, {{.restoredEpoch = restores ? static_cast<int32_t>(entry_) : 0}}, {}}};
+    }
     image_ = metadata::apply(image_, records, ++entry_, 1).image;
   }
 
@@ -326,6 +334,7 @@ class TransactionsWorld {
   Prng random_{7};
   metadata::ImageRef image_ = metadata::emptyImage();
   int64_t entry_ = 0;
+  std::map<std::string, TopicId> kept_;
   bool hasIds_ = true;
   int64_t nextId_ = 100;
   Instant instant_{1s};

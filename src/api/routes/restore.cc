@@ -353,16 +353,24 @@ Co<std::string> doubtAboutOffsets(Call& call, metadata::KeptTopicRef kept) {
 Reply restoreKeptTopic(Call& call, TopicId id) {
   std::set<std::string> lostGroups;
   std::string doubt;
+  size_t committing = 0;
   if (const metadata::KeptTopicRef kept = call.context.image().keptTopic(id)) {
     lostGroups = co_await findGroupsWithLostOffsets(call, kept);
     doubt = co_await doubtAboutOffsets(call, kept);
+    committing = co_await awaitCommits(call, id);
   }
   Json result;
   const auto approve = [&](const controller::RestorePlan& plan) -> Result<void> {
     result = topicRestoreResult(call, id, plan, lostGroups);
     if (!doubt.empty()) result["warnings"].push_back(doubt);
     if (Result<void> same = checkRestoreSeen(call, result); !same) return same;
-    if (call.isDryRun() || call.flag("partial") || lostGroups.empty()) return {};
+    if (call.isDryRun() || call.flag("partial")) return {};
+    if (committing > 0 && std::ranges::any_of(plan.partitions, [](const auto& one) { return !one.aborted.empty(); }))
+      return failure(Error::policyViolation,
+                     "{} still committing, and the restore would abort records that are committed. Try again when all "
+                     "partitions have leaders.",
+                     counted(committing, "transaction is", "transactions are"));
+    if (lostGroups.empty()) return {};
     const Result<void> records = controller::checkComplete(plan);
     return failure(Error::policyViolation, "{}The offsets of {} were not kept: {}.",
                    records ? "" : records.failure().message + ". ", counted(lostGroups.size(), "group"),

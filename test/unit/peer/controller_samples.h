@@ -170,6 +170,7 @@ class ControllerSamples {
       }
       case 25: return EraseKeptTopicsRequest{some<TopicId>([&] { return id(); })};
       case 26: return DescribeBalanceRequest{};
+      case 27: return KeepCommitRequest{id(), LeaderEpoch(small()), ProducerId(number())};
       case 17:
         return AlterTierRequest{node(), some<AlterTierRequest::Partition>([&] {
                                   return AlterTierRequest::Partition{idPartition(), LeaderEpoch(3), head(), flag()};
