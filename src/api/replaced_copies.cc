@@ -9,6 +9,7 @@
 #include "api/kept_survey.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "controller/keeping.h"
 #include "record/batch.h"
 #include "replica/partitions.h"
 #include "storage/directory_files.h"
@@ -50,7 +51,17 @@ Co<bool> hasRun(admin::Context& context, TopicIdPartition id, Offset from, stora
     if (longer.end <= own.end) co_return false;
     own = longer;
   }
-  co_return own == wanted;
+  const bool isEqual = own.end == wanted.end && own.digest == wanted.digest;
+  co_return isEqual;
+}
+
+bool hasExpired(admin::Context& context, const TopicId& id, WallMs newest) {
+  const metadata::TopicRef topic = context.image().topic(id);
+  if (!topic) return false;
+  const config::TopicSettings settings =
+      config::resolveTopic(context.settings().topicDefaults, *context.image().topicConfigs(topic->name));
+  const int64_t limitMs = controller::retentionOf(settings).ms;
+  return limitMs >= 0 && settings.retentionPolicy.empty() && newest < context.shard().wallNow() - limitMs;
 }
 
 // Returns the offset up to which the leader has the copy's batches, or retention has passed them.
@@ -58,9 +69,13 @@ Reply answerCovered(Call& call) {
   const TopicIdPartition id{topicIdArgument(call), call.integer32("partition")};
   const Offset from(call.integer("from"));
   const storage::BatchRun run{Offset(call.integer("end")), static_cast<uint32_t>(call.integer("digest"))};
-  const auto startOf = [id, from](replica::Partitions& partitions) {
+  // Only the replica that has run the retention knows that it has moved the start. Any leader can judge by the age.
+  const bool isExpired = hasExpired(call.context, id.topic, WallMs(call.integer("newest")));
+  const auto startOf = [id, from, isExpired, end = run.end](replica::Partitions& partitions) -> std::optional<Offset> {
     const replica::Partition* replica = partitions.find(id);
-    return replica == nullptr ? std::nullopt : replica->startIfWholeFrom(from);
+    if (replica == nullptr) return std::nullopt;
+    if (const std::optional<Offset> start = replica->startIfWholeFrom(from); start || !isExpired) return start;
+    return replica->startIfWholeFrom(Offset(INT64_MAX)).transform([end](Offset start) { return std::min(start, end); });
   };
   auto pending = admin::onEachShard(call.context, &admin::Context::partitionsOf, startOf);
   std::optional<Offset> start;
@@ -95,55 +110,23 @@ class ReplacedCopies {
           replaced_.insert({topic->id, index});
   }
 
-  Co<void> compareOn(storage::DiskStatus disk) {
-    Shard& shard = context_.shard();
-    FileSystem& files = shard.files();
-    const std::string quarantine = fmt::format("{}/{}", disk.path, storage::kQuarantineDirectory);
-    const auto list = [&files, root = disk.path] { return storage::listQuarantine(files, root); };
-    const std::vector<storage::QuarantineEntry> entries = co_await shard.run(Pool::read, list, disk.index);
-    const std::string listPath = fmt::format("{}/{}", quarantine, kUnconfirmedFile);
-    const auto load = [&files, listPath] { return files.exists(listPath) ? files.readFile(listPath, 1_GiB) : ""; };
-    const std::string listed = co_await shard.run(Pool::read, load, disk.index);
-    std::string unconfirmed;
-    std::map<std::string, Comparison>& comparisons = comparisons_[disk.index];
-    std::erase_if(comparisons, [&](const auto& row) {  // an operator has deleted it, and its name may be used again
-      return std::ranges::count(entries, row.first, &storage::QuarantineEntry::name) == 0;
-    });
-    for (const storage::QuarantineEntry& entry : entries) {
-      if (entry.kind != storage::QuarantineEntry::Kind::unassigned || !storage::looksLikePartition(entry.partition))
-        continue;
-      const std::string path = fmt::format("{}/{}", quarantine, entry.name);
-      if (!comparisons.contains(entry.name)) {
-        const auto read = [&files, path] { return storage::readSetAsideEnd(files, path); };
-        const std::optional<storage::SetAsideEnd> end = co_await shard.run(Pool::background, read, disk.index);
-        comparisons[entry.name] = {.end = end};
-      }
-      const std::optional<storage::SetAsideEnd> end = comparisons.at(entry.name).end;
-      if (!end) continue;
-      const TopicIdPartition id{end->topic, storage::partitionNamed(entry.partition).partition};
-      const std::string line = unconfirmedLine(id, end->last);
-      if (!replaced_.contains(id) && !listed.contains(line)) continue;
-      const bool isCovered = co_await compare(comparisons.at(entry.name), id, path, disk.index);
-      if (!isCovered) {
-        unconfirmed += line;
-        continue;
-      }
-      comparisons.erase(entry.name);
-      const auto remove = [&files, quarantine, path, end] {
-        if (storage::readSetAsideEnd(files, path) != end) return false;  // the name is in use again
-        if (!storage::removeOwnDirectory(files, path, storage::isPartitionFile)) return false;
-        files.syncDirectory(quarantine);  // a power loss could bring back a part that cannot be compared
-        return true;
-      };
-      const bool isRemoved = co_await shard.run(Pool::background, remove, disk.index);
-      if (isRemoved)
-        shard.log().info("records-set-aside", "{} is deleted, because the partition's leader has all its records",
-                         path);
-    }
-    const auto store = [&files, listPath, unconfirmed] {
-      unconfirmed.empty() ? storage::removeUnlessGone(files, listPath) : files.replaceFile(listPath, unconfirmed);
+  // True: a comparison has advanced.
+  Co<bool> compareOn(storage::DiskStatus disk) {
+    const std::string listPath = fmt::format("{}/{}/{}", disk.path, storage::kQuarantineDirectory, kUnconfirmedFile);
+    const auto load = [&files = files_, listPath] {
+      return files.exists(listPath) ? files.readFile(listPath, 1_GiB) : "";
     };
-    if (unconfirmed != listed) co_await shard.run(Pool::sync, store, disk.index);
+    const std::string listed = co_await shard_.run(Pool::read, load, disk.index);
+    std::vector<Candidate> waiting = co_await findCopies(disk, listed);
+    // Before the comparisons too, which can take hours.
+    const std::string stored = co_await storeList(listPath, listed, waiting, disk.index);
+    hasAdvanced_ = false;
+    for (auto copy = waiting.begin(); copy != waiting.end();) {
+      const bool isGone = co_await removeIfCovered(*copy, disk.index);
+      copy = isGone ? waiting.erase(copy) : copy + 1;
+    }
+    co_await storeList(listPath, stored, waiting, disk.index);
+    co_return hasAdvanced_;
   }
 
  private:
@@ -154,9 +137,84 @@ class ReplacedCopies {
     Offset covered{0};
     std::vector<storage::BatchRun> runs = {};  // from `covered` on, the first one last
   };
+  struct Candidate {
+    TopicIdPartition id;
+    std::string path;
+    storage::SetAsideEnd end;
+  };
+
+  // An operator may be removing the files. No failure holds up the other copies.
+  void warn(const std::string& path, const kj::Exception& reason) {
+    shard_.log().warning("records-set-aside", "{}: {}", path, describe(reason));
+  }
+
+  Co<std::vector<Candidate>> findCopies(storage::DiskStatus disk, std::string listed) {
+    const auto list = [&files = files_, root = disk.path] { return storage::listQuarantine(files, root); };
+    const std::vector<storage::QuarantineEntry> entries = co_await shard_.run(Pool::read, list, disk.index);
+    std::map<std::string, Comparison> known = std::exchange(comparisons_[disk.index], {});
+    std::vector<Candidate> found;
+    for (const storage::QuarantineEntry& entry : entries) {
+      if (entry.kind != storage::QuarantineEntry::Kind::unassigned || !storage::looksLikePartition(entry.partition))
+        continue;
+      const std::string path = fmt::format("{}/{}/{}", disk.path, storage::kQuarantineDirectory, entry.name);
+      try {
+        if (!known.contains(path)) {
+          const auto read = [&files = files_, path] { return storage::readSetAsideEnd(files, path); };
+          const std::optional<storage::SetAsideEnd> end = co_await shard_.run(Pool::background, read, disk.index);
+          known[path] = {.end = end};
+        }
+      } catch (const kj::Exception& reason) {
+        warn(path, reason);
+        continue;
+      }
+      const auto& end = (comparisons_[disk.index][path] = std::move(known.at(path))).end;
+      if (!end) continue;
+      const TopicIdPartition id{end->topic, storage::partitionNamed(entry.partition).partition};
+      if (replaced_.contains(id) || listed.contains(unconfirmedLine(id, end->last))) found.push_back({id, path, *end});
+    }
+    co_return found;
+  }
+
+  // Returns what the file has then. A full disk can still delete copies.
+  Co<std::string> storeList(std::string path, std::string before, const std::vector<Candidate>& copies,
+                            DiskIndex disk) try {
+    std::string text;
+    for (const Candidate& copy : copies) text += unconfirmedLine(copy.id, copy.end.last);
+    const auto store = [&files = files_, path, text] {
+      text.empty() ? storage::removeUnlessGone(files, path) : files.replaceFile(path, text);
+    };
+    if (text != before) co_await shard_.run(Pool::sync, store, disk);
+    co_return text;
+  } catch (const kj::Exception& reason) {
+    warn(path, reason);
+    co_return before;
+  }
+
+  Co<bool> removeIfCovered(Candidate copy, DiskIndex disk) try {
+    const bool isErased = context_.image().wasDeleted(copy.id.topic);
+    if (!isErased) {
+      const bool isCovered = co_await compare(comparisons_[disk].at(copy.path), copy.id, copy.path, disk);
+      if (!isCovered) co_return false;
+    }
+    comparisons_[disk].erase(copy.path);
+    const auto remove = [&files = files_, copy] {
+      if (storage::readSetAsideEnd(files, copy.path) != copy.end) return false;  // the name is in use again
+      if (!storage::removeOwnDirectory(files, copy.path, storage::isPartitionFile)) return false;
+      // A power loss could bring back a part that cannot be compared.
+      files.syncDirectory(copy.path.substr(0, copy.path.rfind('/')));
+      return true;
+    };
+    const bool isRemoved = co_await shard_.run(Pool::background, remove, disk);
+    if (isRemoved)
+      shard_.log().info("records-set-aside", "{} is deleted, because {}", copy.path,
+                        isErased ? "its topic is" : "the partition's leader has all its records");
+    co_return true;
+  } catch (const kj::Exception& reason) {
+    warn(copy.path, reason);
+    co_return false;
+  }
 
   Co<bool> compare(Comparison& copy, TopicIdPartition id, std::string path, DiskIndex disk) {
-    Shard& shard = context_.shard();
     for (;;) {
       const metadata::Partition* partition = context_.image().partition(id);
       if (partition == nullptr) co_return false;
@@ -164,10 +222,10 @@ class ReplacedCopies {
         copy = {.end = copy.end, .epoch = partition->leaderEpoch, .covered = copy.end->start};
       if (copy.covered >= copy.end->last.end) co_return true;
       if (copy.runs.empty()) {
-        const auto read = [&files = shard.files(), path, from = copy.covered] {
+        const auto read = [&files = files_, path, from = copy.covered] {
           return storage::readSetAsideRuns(files, path, from);
         };
-        copy.runs = co_await shard.run(Pool::background, read, disk);
+        copy.runs = co_await shard_.run(Pool::background, read, disk);
         std::ranges::reverse(copy.runs);
       }
       if (copy.runs.empty()) {
@@ -177,12 +235,13 @@ class ReplacedCopies {
       const Offset covered = co_await askLeader(id, copy.covered, copy.runs.back());
       if (covered <= copy.covered) co_return false;
       copy.covered = covered;
+      hasAdvanced_ = true;
       if (covered == copy.runs.back().end)
         copy.runs.pop_back();
       else
         copy.runs.clear();
       const int64_t rate = std::max<int64_t>(context_.settings().balanceBytesPerSecond, storage::kBatchRunBytes);
-      if (!copy.runs.empty()) co_await shard.after(Duration(1s) * storage::kBatchRunBytes / rate);
+      if (!copy.runs.empty()) co_await shard_.after(Duration(1s) * storage::kBatchRunBytes / rate);
     }
   }
 
@@ -191,11 +250,9 @@ class ReplacedCopies {
     if (partition == nullptr || partition->leader == kNoNode ||
         partition->isr.size() < std::min<size_t>(2, partition->replicationFactor()))
       co_return from;
-    const Json arguments = {{"topic_id", id.topic.toString()},
-                            {"partition", id.partition},
-                            {"from", from.value()},
-                            {"end", run.end.value()},
-                            {"digest", run.digest}};
+    const Json arguments = {
+        {"topic_id", id.topic.toString()}, {"partition", id.partition}, {"from", from.value()},
+        {"end", run.end.value()},          {"digest", run.digest},      {"newest", run.newest.value()}};
     const Result<Json> answer =
         co_await service_.callBroker(partition->leader, kCoversRoute, {}, arguments, kBrokerTimeout);
     co_return answer ? Offset(answer->value("covered", from.value())) : from;
@@ -203,8 +260,11 @@ class ReplacedCopies {
 
   Service& service_;
   admin::Context& context_;
+  Shard& shard_ = context_.shard();
+  FileSystem& files_ = shard_.files();
+  bool hasAdvanced_ = false;
   std::set<TopicIdPartition> replaced_;
-  std::map<DiskIndex, std::map<std::string, Comparison>> comparisons_;  // by the name in quarantine/
+  std::map<DiskIndex, std::map<std::string, Comparison>> comparisons_;  // by path
 };
 
 }  // namespace
@@ -227,8 +287,10 @@ Co<void> deleteReplacedCopies(Service& service, std::function<std::vector<std::s
     copies.noteReplaced();
     for (const storage::DiskStatus& disk : context.disks().status()) {
       try {
-        if (disk.state == storage::DiskState::online) co_await copies.compareOn(disk);
-      } catch (const kj::Exception& reason) {  // an operator may be removing the files
+        if (disk.state != storage::DiskState::online) continue;
+        const bool hasAdvanced = co_await copies.compareOn(disk);
+        if (hasAdvanced) pause = kQuarantineCheckedEvery;
+      } catch (const kj::Exception& reason) {
         shard.log().warning("records-set-aside", "{}: {}", disk.path, describe(reason));
       }
     }

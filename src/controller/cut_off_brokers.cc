@@ -12,9 +12,14 @@ namespace {
 // Brokers that share an ISR are in one group, and so are their groups.
 struct Contacts {
   std::map<NodeId, std::set<NodeId>> groups;  // each broker's own, unless it is alone
-  std::set<NodeId> behind;
+  std::map<NodeId, std::set<NodeId>> missed;  // the leaders with which a broker is out of sync
 
   size_t groupSize(NodeId node) const { return groups.contains(node) ? groups.at(node).size() : 1; }
+  // Of two groups of one size, that which misses the leader of a larger one is the likelier to be cut off.
+  std::pair<size_t, bool> standing(NodeId node) const {
+    const auto isLarger = [&](NodeId leader) { return groupSize(leader) > groupSize(node); };
+    return {groupSize(node), !missed.contains(node) || std::ranges::none_of(missed.at(node), isLarger)};
+  }
   bool areJoined(NodeId one, NodeId other) const {
     return one == other || (groups.contains(one) && groups.at(one).contains(other));
   }
@@ -36,7 +41,7 @@ Contacts contactsIn(const metadata::Image& image) {
       for (const NodeId node : partition->replicas) {
         if (std::ranges::count(partition->isr, node) + std::ranges::count(partition->adding, node) == 0 &&
             !partition->isAway(node))
-          contacts.behind.insert(node);
+          contacts.missed[node].insert(partition->leader);
       }
     }
   }
@@ -46,13 +51,13 @@ Contacts contactsIn(const metadata::Image& image) {
 }  // namespace
 
 std::set<NodeId> cutOffBrokers(const metadata::Image& image) {
-  Contacts contacts = contactsIn(image);
+  const Contacts contacts = contactsIn(image);
   size_t largest = 2;
   for (const auto& [node, group] : contacts.groups) largest = std::max(largest, group.size());
-  std::erase_if(contacts.behind, [&](NodeId node) {
-    return contacts.groupSize(node) == largest || mayLead(image, node) == MayLead::no;
-  });
-  return std::move(contacts.behind);
+  std::set<NodeId> brokers;
+  for (const auto& [node, leaders] : contacts.missed)
+    if (contacts.groupSize(node) != largest && mayLead(image, node) != MayLead::no) brokers.insert(node);
+  return brokers;
 }
 
 std::vector<metadata::Record> withoutCutOffLeaders(const Now& now, const Elections& elections,
@@ -65,9 +70,8 @@ std::vector<metadata::Record> withoutCutOffLeaders(const Now& now, const Electio
     };
     if (std::cmp_less(std::ranges::count_if(partition.replicas, isBeyondCut), rules.minInSync)) return;
     const auto successor = std::ranges::find_if(partition.eligibleLeaders, [&](NodeId node) {
-      return contacts.groupSize(node) > contacts.groupSize(partition.leader) &&
-             mayLead(now.image, node) != MayLead::no && isUnimpaired(now, node, id) &&
-             !partition.unverified.contains(node) && !partition.isAway(node);
+      return contacts.standing(node) > contacts.standing(partition.leader) && isBeyondCut(node) &&
+             isUnimpaired(now, node, id) && !partition.unverified.contains(node) && !partition.isAway(node);
     });
     if (partition.isr.size() < rules.minInSync && successor != partition.eligibleLeaders.end())
       Elections::lead(partition, *successor, {*successor});

@@ -350,6 +350,8 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     for (NodeId node : target)
       if (!has(next.replicas, node)) added.push_back(node);
     if (auto ok = placement.take({added}); !ok) return ok;
+    // The controller chooses a broker that has long heard of its removal, and has set its former log aside.
+    if (goal != metadata::MoveGoal::none) std::erase_if(next.diverged, [&](NodeId node) { return has(added, node); });
     std::vector<NodeId> all = target, adding, removing;
     for (NodeId node : target)
       if (!has(present, node)) adding.push_back(node);

@@ -1,11 +1,13 @@
 #include "storage/set_aside.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/crc32c.h"
+#include "storage/batch_reader.h"
 #include "storage/directory_files.h"
 #include "storage/file_names.h"
 #include "storage/log_reader.h"
@@ -45,6 +47,24 @@ void listTruncated(FileSystem& files, const std::string& root, std::vector<Quara
 std::string withoutCopyNumber(const std::string& name) {
   const size_t dot = name.rfind('.');
   return dot != std::string::npos && parseNumber(name.substr(dot + 1), INT32_MAX) ? name.substr(0, dot) : name;
+}
+
+// Visits the batches up to the first damage. False: an intact batch may lie behind that, so it is no torn write.
+template <class Visit>
+bool readUntilTorn(FileSystem& files, const std::string& directory, const LogFileName& name, Visit visit) {
+  constexpr uint64_t kTornBytesMax = 16_MiB;
+  const FileRef log = files.open(directory + "/" + name.name, OpenMode::read);
+  BatchReader reader(*log, name.base, {.nextOffset = name.base});
+  while (const std::optional<record::BatchView> batch = reader.next()) visit(*batch);
+  const uint64_t validEnd = reader.result().validEnd;
+  if (log->size() - validEnd > kTornBytesMax) return false;
+  Buffer tail(log->size() - validEnd);
+  tail.resize(log->read(validEnd, tail));
+  for (Bytes rest = tail; !rest.empty(); rest = rest.subspan(1)) {
+    const record::NextBatch next = record::nextBatch(rest);
+    if (next.kind == record::NextBatch::Kind::whole && record::BatchView(next.batch).crcOk()) return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -127,7 +147,8 @@ std::vector<QuarantineEntry> listQuarantine(FileSystem& files, const std::string
     if (path == setAsideRoot(dataDirectory)) {
       listTruncated(files, path, entries);
     } else {
-      const bool isMarked = files.exists(fmt::format("{}/{}", path, kSetAsideFile));
+      // A deletion that was interrupted leaves the mark.
+      const bool isMarked = files.exists(fmt::format("{}/{}", path, kSetAsideFile)) && holdsRecords(files, path);
       entries.push_back({isMarked ? Kind::unassigned : Kind::other, entry.name, withoutCopyNumber(entry.name)});
     }
   }
@@ -138,26 +159,28 @@ std::vector<QuarantineEntry> listQuarantine(FileSystem& files, const std::string
 std::optional<SetAsideEnd> readSetAsideEnd(FileSystem& files, const std::string& directory) {
   const Result<TopicId> topic = decodePartitionMetadata(readPartitionMetadata(files, directory));
   LogReader reader(files, directory);
-  const LogFileName* newest = nullptr;
-  Offset start(
-      parseNumber(files.readFile(fmt::format("{}/{}", directory, kSetAsideFile), 1_KiB), INT64_MAX).value_or(0));
+  std::vector<const LogFileName*> segments;
   for (const LogFileName& file : reader.files()) {
     if (file.kind == LogFileKind::cut) return std::nullopt;
-    if (file.kind != LogFileKind::log || file.size == 0) continue;
-    if (newest == nullptr) start = std::max(start, file.base);
-    newest = &file;
+    if (file.kind == LogFileKind::log && file.size > 0) segments.push_back(&file);
   }
-  if (!topic || newest == nullptr) return std::nullopt;
-  std::optional<SetAsideEnd> end;
-  reader.readLog(*newest, [&](const LogReader::DumpedBatch& dumped) {
-    if (dumped.good) end = {*topic, start, {dumped.batch.leaderEpoch(), dumped.batch.nextOffset()}};
-  });
-  return std::ranges::all_of(reader.problems(), &LogProblem::isTornTail) ? end : std::nullopt;
+  if (!topic || segments.empty()) return std::nullopt;
+  const Offset marked(
+      parseNumber(files.readFile(fmt::format("{}/{}", directory, kSetAsideFile), 1_KiB), INT64_MAX).value_or(0));
+  const Offset start = std::max(marked, segments.front()->base);
+  SetAsideEnd end{*topic, start, {kNoLeaderEpoch, start}};
+  const auto note = [&end](const record::BatchView& batch) { end.last = {batch.leaderEpoch(), batch.nextOffset()}; };
+  // Only the newest segment can be torn. If all of it is, the end lies in the one before it.
+  for (const LogFileName* segment : segments | std::views::reverse | std::views::take(2))
+    if (end.last.epoch == kNoLeaderEpoch && !readUntilTorn(files, directory, *segment, note)) return std::nullopt;
+  return end.last.epoch != kNoLeaderEpoch ? std::optional(end) : std::nullopt;
 }
 
 void BatchRun::add(const record::BatchView& batch) {
   end = batch.nextOffset();
   digest = crc32c(batch.whole().first(record::Layout::kCrcFrom), digest);
+  const WallMs time = batch.maxTimestamp();
+  newest = time < WallMs(0) ? WallMs(INT64_MAX) : std::max(newest, time);
 }
 
 std::vector<BatchRun> readSetAsideRuns(FileSystem& files, const std::string& directory, Offset from) {
@@ -170,19 +193,17 @@ std::vector<BatchRun> readSetAsideRuns(FileSystem& files, const std::string& dir
   }
   std::vector<BatchRun> runs;
   size_t bytes = kBatchRunBytes;
-  for (const LogFileName* segment : segments) {
-    reader.readLog(*segment, [&](const LogReader::DumpedBatch& dumped) {
-      if (!dumped.good || dumped.batch.nextOffset() <= from) return;
-      if (bytes >= kBatchRunBytes) {
-        runs.emplace_back();
-        bytes = 0;
-      }
-      runs.back().add(dumped.batch);
-      bytes += dumped.batch.sizeBytes();
-    });
-    if (!runs.empty()) break;
-  }
-  if (!std::ranges::all_of(reader.problems(), &LogProblem::isTornTail)) runs.clear();
+  const auto add = [&](const record::BatchView& batch) {
+    if (batch.nextOffset() <= from) return;
+    if (bytes >= kBatchRunBytes) {
+      runs.emplace_back();
+      bytes = 0;
+    }
+    runs.back().add(batch);
+    bytes += batch.sizeBytes();
+  };
+  for (const LogFileName* segment : segments)
+    if (runs.empty() && !readUntilTorn(files, directory, *segment, add)) return {};
   return runs;
 }
 

@@ -51,8 +51,8 @@ std::optional<SetAsideEnd> readSetAsideEnd(FileSystem& files, const std::string&
 struct BatchRun {
   Offset end;
   uint32_t digest = 0;  // of each batch's offset, size, epoch and checksum
+  WallMs newest{0};     // of their timestamps; the largest value if one has none
   void add(const record::BatchView& batch);
-  friend bool operator==(const BatchRun&, const BatchRun&) = default;
 };
 inline constexpr uint32_t kBatchRunBytes = 1_MiB;  // the last batch may exceed it
 // The batches of such a directory from `from` on, up to the end of a segment. Empty: there is none, or damage.

@@ -1,6 +1,7 @@
 """The controller repairs and balances by itself: a dead broker, a new one, a full one, and what an operator sees of it."""
 import json
 import os
+import struct
 import time
 
 import pytest
@@ -115,7 +116,15 @@ def test_a_rack_that_a_repair_has_given_up_returns_and_a_layout_by_hand_stays():
         assert (holders(cluster, "moved"), holders(cluster, "fixed")) == (by_hand, {2, 3, 4})
 
 
-@pytest.mark.parametrize("source", ["whole", "a backup", "a trimmed backup"])
+def lengthen_batch(segment, offset):
+    data, at = bytearray(segment.read_bytes()), 0
+    while struct.unpack_from(">q", data, at)[0] < offset:
+        at += 12 + struct.unpack_from(">i", data, at + 8)[0]
+    data[at + 9] ^= 1
+    segment.write_bytes(data)
+
+
+@pytest.mark.parametrize("source", ["whole", "a backup", "a trimmed backup", "a backup, and the copy has a wrong length"])
 def test_a_returning_broker_deletes_its_replaced_copy_only_if_the_leader_has_those_records(source):
     with Quorum(1, *QUICK, "--set=balance.mode=repair", brokers=3) as cluster:
         place(cluster[2], "t", [2, 3])
@@ -123,8 +132,11 @@ def test_a_returning_broker_deletes_its_replaced_copy_only_if_the_leader_has_tho
         set_all(cluster, "balance.mode=off")
         backup = cold_backup(cluster, 2)
         cluster.wait_in_sync("t", WITHIN, replicas=2)
-        produce(cluster, 10, 20)
+        produce(cluster, 10, 15)
+        produce(cluster, 15, 20)
         assert cluster[3].stop() == 0
+        if source.endswith("wrong length"):
+            lengthen_batch(max(cluster[3].data.glob("t-0/*.log")), 10)
         if source != "whole":
             assert eventually(lambda: cluster.describe("t", cluster[2])[0]["isr"] == [2], WITHIN)
             cluster[2].stop()
@@ -144,6 +156,35 @@ def test_a_returning_broker_deletes_its_replaced_copy_only_if_the_leader_has_tho
         else:
             time.sleep(4)  # for two comparisons
             assert is_reported(cluster) and len(kept(returned, "unassigned")) == 1
+
+
+def test_no_replaced_copy_keeps_health_red():
+    """One has a torn end, one has expired under another leader, one loses its topic, one is half deleted, and one sees a restart."""
+    topics = ["back", "expired", "gone", "half", "torn"]
+    with Quorum(1, *QUICK, *settings(balance_mode="repair", log_retention_check_interval_ms=300, log_restore_window_ms=0), brokers=3) as cluster:
+        for topic in topics:
+            place(cluster[2], topic, [2, 3], min_insync_replicas=1, compression_type="producer")
+            fill(cluster, topic, 30 if topic == "back" else 1)
+        cluster[3].stop()
+        assert eventually(lambda: all(holders(cluster, topic) == {2, 4} for topic in topics), WITHIN), notes(cluster)
+        with max(cluster[3].data.glob("torn-0/*.log")).open("ab") as segment:
+            segment.write(bytes(4096))
+        cluster.mq("topic", "alter", "expired", "-c", "retention.ms=1000", "--yes")
+        assert eventually(lambda: not cluster.mq("consume", "expired", "-e", "-f", "%o").stdout, WITHIN)
+        cluster.mq("leader", "transfer", "expired:0", "--to", "4")
+
+        set_all(cluster, "balance.bytes.per.second=1M")
+        returned = cluster[3].start()
+        assert eventually((returned.data / "quarantine/replaced").exists, WITHIN)
+        cluster.mq("reassign", "move", "back:0", "--to", "2,3", "--wait", str(WITHIN))
+        cluster.mq("topic", "delete", "gone", "--yes")
+        returned.stop()
+        for segment in returned.data.glob("quarantine/half-0/*.log"):
+            segment.unlink()
+        set_all(cluster, "balance.bytes.per.second=50M")
+        returned.start()
+        assert eventually(lambda: not list(returned.data.glob("quarantine/*/*.log")), WITHIN), returned.log()
+        cluster.mq("cluster", "health", "--wait", str(WITHIN))
 
 
 def put_each(node, topic, pairs):
