@@ -8,6 +8,7 @@
 #include "api/routes/tables.h"
 #include "api/typed_json.h"
 #include "base/escape.h"
+#include "controller/elections.h"
 #include "storage/disks.h"
 
 namespace mq::api {
@@ -108,14 +109,12 @@ Reply answerKeptCommits(Call& call) {
   for (const Instant end = shard.now() + kCommitsAwaited;; co_await shard.after(50ms)) {
     auto pending = admin::onEachShard(call.context, &admin::Context::transactionsOf,
                                       [list](auto& there) { return admin::listLed<Ids>(there, list); });
-    Json items = Json::array();
-    bool isKnown = true;
+    bool isDone = true;
     for (auto& reading : pending) {
       const Result<Ids> ids = co_await reading;
-      isKnown = isKnown && ids;
-      for (const std::string& id : ids ? *ids : Ids()) items.push_back(escapeText(id));
+      isDone = isDone && ids && ids->empty();
     }
-    if ((isKnown && items.empty()) || shard.now() >= end) co_return Json{{"items", std::move(items)}};
+    if (isDone || shard.now() >= end) co_return Json{{"is_done", isDone}};
   }
 }
 
@@ -192,11 +191,19 @@ Co<std::vector<std::string>> findGroupsWithKeptOffsets(Call& call, TopicId topic
   co_return groups;
 }
 
-Co<size_t> awaitCommits(Call& call, TopicId topic) {
-  const Json arguments = {{"topic_id", topic.toString()}, {"offset", call.context.image().offset()}};
+Co<AwaitedCommits> awaitCommits(Call& call, TopicId topic) {
+  const metadata::ImageRef image = call.context.feed().image();
+  const metadata::TopicRef states = image->topic(coordinator::kTransactionsTopic);
+  if (!states) co_return AwaitedCommits();
+  const Json arguments = {{"topic_id", topic.toString()}, {"offset", image->offset()}};
   const std::vector<BrokerReply> replies = co_await call.askBrokers(kKeptCommitsRoute, arguments, kKeptSurveyTimeout);
-  std::vector<NodeId> unavailable;
-  co_return joinedRows<std::string>(replies, "items", unavailable).size();
+  AwaitedCommits awaited{.areDone = std::ranges::none_of(
+                             states->partitions, [](const auto& partition) { return partition->leader == kNoNode; })};
+  for (const auto& [broker, answer] : replies) {
+    if (answer) awaited.areDone = awaited.areDone && answer->value("is_done", false);
+    if (!answer && controller::mayLead(*image, broker) != controller::MayLead::no) awaited.silent.push_back(broker);
+  }
+  co_return awaited;
 }
 
 Co<void> reachAskingBroker(Call& call) {

@@ -31,9 +31,12 @@ Co<std::map<TopicIdPartition, uint64_t>> hiddenBytesByReplica(admin::Context& co
 // The groups that have offsets in a deleted topic, as far as their coordinators answer.
 Co<std::vector<std::string>> findGroupsWithKeptOffsets(Call& call, TopicId topic);
 
-// Gives the transactions that are committing in a deleted topic time to tell the controller. Returns how many are left,
-// as far as their coordinators answer.
-Co<size_t> awaitCommits(Call& call, TopicId topic);
+// Gives the transactions that are committing in a deleted topic time to tell the controller.
+struct AwaitedCommits {
+  bool areDone = true;              // false also if a coordinator is missing or loads
+  std::vector<NodeId> silent = {};  // running brokers that did not say, such as those of 0.10.0
+};
+Co<AwaitedCommits> awaitCommits(Call& call, TopicId topic);
 
 // The internal routes get the offset of the asking broker's metadata, which may show a change that it has just made.
 Co<void> reachAskingBroker(Call& call);

@@ -57,7 +57,7 @@ Co<bool> hasRun(admin::Context& context, TopicIdPartition id, Offset from, stora
 
 bool hasExpired(admin::Context& context, const TopicId& id, WallMs newest) {
   const metadata::TopicRef topic = context.image().topic(id);
-  if (!topic) return false;
+  if (!topic || context.settings().cleanupPaused || context.image().formerRetention(id) != nullptr) return false;
   const config::TopicSettings settings =
       config::resolveTopic(context.settings().topicDefaults, *context.image().topicConfigs(topic->name));
   const int64_t limitMs = controller::retentionOf(settings).ms;

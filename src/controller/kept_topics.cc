@@ -29,7 +29,6 @@ class PartitionRestorer {
         former_(*kept.topic->partition(index)),
         head_(kept.tierHeads.contains(index) ? *kept.tierHeads.at(index) : metadata::TierHead()),
         hidden_(kept.hidden.contains(index) ? kept.hidden.at(index) : nullptr),
-        committers_(kept.committers),
         candidates_(candidatesOf(former_)),
         copies_(std::move(copies)),
         reporters_(reporters),
@@ -47,8 +46,6 @@ class PartitionRestorer {
     if (hidden_) restored.start = std::clamp(hidden_->start, restored.start, restored.end);
     restored.localStart = copy != nullptr && copy->end >= tieredEnd ? std::min(copy->start, tieredEnd) : tieredEnd;
     if (copy != nullptr) restored.aborted = copy->transactions;
-    std::erase_if(restored.aborted,
-                  [this](const auto& open) { return std::ranges::count(committers_, open.producer); });
     if (!isComplete) restored.missing = describeMissing(copy, restored.end);
 
     // The leader is in sync alone, because an election among the copies could choose a shorter one.
@@ -61,7 +58,6 @@ class PartitionRestorer {
     state.restoredEpoch = state.leaderEpoch = state.leaderEpoch + 1;
     state.partitionEpoch = former_.partitionEpoch + 1;
     state.cutHidden = former_.cutHidden;
-    state.committers = committers_;
     state.diverged = former_.diverged;
     for (const NodeId node : former_.replicas)
       if (!isComplete && std::ranges::count(state.diverged, node) == 0) state.diverged.push_back(node);
@@ -174,7 +170,6 @@ class PartitionRestorer {
   const metadata::Partition& former_;
   const metadata::TierHead head_;
   const metadata::HiddenRef hidden_;
-  const std::vector<ProducerId>& committers_;
   const std::vector<NodeId> candidates_;
   const Copies copies_;
   const std::set<NodeId>& reporters_;
@@ -202,6 +197,23 @@ std::optional<metadata::Retention> formerRetentionOf(const metadata::KeptTopic& 
   const metadata::Retention present = longestRetention(defaults, configs);
   const metadata::Retention former = longerOf(present, kept.retention);
   return former != present ? std::optional(former) : std::nullopt;
+}
+
+// In an incomplete copy, the open transaction of a committer may be an earlier one that was aborted. The number is
+// limited because every election writes these lists again.
+void takeCommits(std::vector<RestoredPartition>& partitions, const metadata::KeptTopic& kept) {
+  constexpr size_t kCommitsMax = 20'000;
+  const std::set<ProducerId> committers(kept.committers.begin(), kept.committers.end());
+  size_t taken = 0;
+  for (RestoredPartition& partition : partitions) {
+    if (!partition.missing.empty()) continue;
+    for (const storage::OpenTransaction& open : std::exchange(partition.aborted, {})) {
+      if (committers.contains(open.producer) && ++taken <= kCommitsMax)
+        partition.state.committers.push_back(open.producer);
+      else
+        partition.aborted.push_back(open);
+    }
+  }
 }
 
 // Clients that have used a namesake ignore a leader in an earlier epoch.
@@ -293,6 +305,7 @@ Result<RestorePlan> planTopicRestore(const metadata::Image& present, const confi
     placed.push_back(plan.partitions.back().state.replicas);
   }
   if (Result<void> fits = Placement(image, settings.partitionsMax).take(placed); !fits) return fits.failure();
+  takeCommits(plan.partitions, *kept);
   for (const auto& [id, other] : image.keptTopics())
     if (id != request.id && other->topic->name == plan.name) raiseEpochs(plan.partitions, *other->topic);
   return plan;

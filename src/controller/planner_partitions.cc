@@ -350,8 +350,10 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     for (NodeId node : target)
       if (!has(next.replicas, node)) added.push_back(node);
     if (auto ok = placement.take({added}); !ok) return ok;
-    // The controller chooses a broker that has long heard of its removal, and has set its former log aside.
-    if (goal != metadata::MoveGoal::none) std::erase_if(next.diverged, [&](NodeId node) { return has(added, node); });
+    // The controller chooses a broker that has long heard of its removal. That has set its former log aside, unless it
+    // lies on a disk that is away.
+    const auto beginsAnew = [&](NodeId node) { return has(added, node) && !now.image.broker(node)->hasSeveralDisks; };
+    if (goal != metadata::MoveGoal::none) std::erase_if(next.diverged, beginsAnew);
     std::vector<NodeId> all = target, adding, removing;
     for (NodeId node : target)
       if (!has(present, node)) adding.push_back(node);

@@ -33,7 +33,11 @@ bool isCut(const Transaction& transaction, const metadata::Image& image) {
     const metadata::KeptTopicRef kept = image.keptTopic(added.id);
     const metadata::TopicRef same = kept ? kept->topic : image.topic(added.id), holder = image.topic(name);
     if (same && same->restoredEpoch() != added.restoredEpoch) return true;
-    return holder && holder->id != added.id && (kept || holder->wasRestored());
+    if (holder) return holder->id != added.id && (kept || holder->wasRestored());
+    const auto isLaterNamesake = [&](const auto& other) {
+      return other.second->topic->name == kept->topic->name && other.second->deleted > kept->deleted;
+    };
+    return kept && std::ranges::any_of(image.keptTopics(), isLaterNamesake);
   });
 }
 

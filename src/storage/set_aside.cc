@@ -60,6 +60,11 @@ bool readUntilTorn(FileSystem& files, const std::string& directory, const LogFil
   if (log->size() - validEnd > kTornBytesMax) return false;
   Buffer tail(log->size() - validEnd);
   tail.resize(log->read(validEnd, tail));
+  using record::Layout;
+  // The checksum does not cover the length, so a last batch with a wrong one is intact.
+  if (tail.size() >= Layout::kHeaderBytes &&
+      crc32c(Bytes(tail).subspan(Layout::kCrcFrom)) == record::BatchView(tail).crc())
+    return false;
   for (Bytes rest = tail; !rest.empty(); rest = rest.subspan(1)) {
     const record::NextBatch next = record::nextBatch(rest);
     if (next.kind == record::NextBatch::Kind::whole && record::BatchView(next.batch).crcOk()) return false;

@@ -124,19 +124,21 @@ def lengthen_batch(segment, offset):
     segment.write_bytes(data)
 
 
-@pytest.mark.parametrize("source", ["whole", "a backup", "a trimmed backup", "a backup, and the copy has a wrong length"])
+@pytest.mark.parametrize("source", ["whole", "a backup", "a trimmed backup", "a backup, and a wrong length at 10", "a backup, and a wrong length at 15"])
 def test_a_returning_broker_deletes_its_replaced_copy_only_if_the_leader_has_those_records(source):
     with Quorum(1, *QUICK, "--set=balance.mode=repair", brokers=3) as cluster:
         place(cluster[2], "t", [2, 3])
-        produce(cluster, 0, 10)
+        shared = 15 if source.endswith("15") else 10
+        produce(cluster, 0, shared)
         set_all(cluster, "balance.mode=off")
         backup = cold_backup(cluster, 2)
         cluster.wait_in_sync("t", WITHIN, replicas=2)
-        produce(cluster, 10, 15)
+        if shared < 15:
+            produce(cluster, 10, 15)
         produce(cluster, 15, 20)
         assert cluster[3].stop() == 0
-        if source.endswith("wrong length"):
-            lengthen_batch(max(cluster[3].data.glob("t-0/*.log")), 10)
+        if "wrong length" in source:
+            lengthen_batch(max(cluster[3].data.glob("t-0/*.log")), shared)
         if source != "whole":
             assert eventually(lambda: cluster.describe("t", cluster[2])[0]["isr"] == [2], WITHIN)
             cluster[2].stop()

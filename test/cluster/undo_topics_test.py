@@ -148,10 +148,49 @@ def test_a_restore_waits_for_a_commit_that_is_under_way():
         other.stop()
         node.mq("topic", "delete", "t", "--yes")
         assert producer.end(True) == 0
+        assert "still committing" in node.mq("topic", "restore", "t", "--dry-run").stderr
         assert "still committing" in refusal(node, "t")
         other.start()
         assert eventually(lambda: node.mq("topic", "restore", "t", check=False).returncode == 0, WITHIN)
         assert eventually(lambda: settled(node, [("t", 0)]), WITHIN) and visible(node, "t", 0) == [b"debit"]
+
+
+def test_a_shorter_copy_does_not_take_an_aborted_transaction_for_the_committed_one():
+    with Quorum(1, *FAST) as cluster:
+        node = cluster[1]
+        producer = Producer(node, "x").init()
+        leader, follower = cluster.add(2), cluster.add(3)
+        place(node, "t", [2, 3], min_insync_replicas=1)
+
+        def write(value):
+            assert producer.add("t", [0]) == 0
+            producer.lost()
+            producer.node = leader
+            assert eventually(lambda: producer.write("t", 0, [value]) == 0, WITHIN)
+            producer.lost()
+            producer.node = node
+
+        write(b"aborted")
+        follower.stop()
+        assert producer.end(False) == 0
+        write(b"committed")
+        node.mq("topic", "delete", "t", "--yes")
+        assert producer.end(True) == 0
+        leader.stop()
+        follower.start()
+        assert f"producer {producer.id}," in node.mq("topic", "restore", "t", "--partial", "--yes").stderr
+        assert eventually(lambda: settled(follower, [("t", 0)]), WITHIN) and visible(follower, "t", 0) == []
+
+
+def test_a_transaction_in_two_deleted_topics_of_one_name_cannot_commit():
+    with Node(*FAST) as node:
+        producer = Producer(node, "x").init()
+        for _ in range(2):
+            node.mq("topic", "create", "t")
+            producer.sequences.clear()
+            assert producer.add("t", [0]) == 0 and producer.write("t", 0, [b"half"]) == 0
+            node.mq("topic", "delete", "t", "--yes")
+        assert producer.end(True) == UNKNOWN_PRODUCER_ID
 
 
 def test_a_fetch_session_does_not_follow_its_topic_to_another_name():

@@ -29,6 +29,8 @@ namespace mq::api {
 namespace {
 
 constexpr size_t kLossesNamed = 5;
+constexpr std::string_view kStillCommitting =
+    "A transaction that the restore would abort may be still committing. Try again when all partitions have leaders.";
 
 struct RestoredRow {
   int32_t partition = 0;
@@ -353,23 +355,30 @@ Co<std::string> doubtAboutOffsets(Call& call, metadata::KeptTopicRef kept) {
 Reply restoreKeptTopic(Call& call, TopicId id) {
   std::set<std::string> lostGroups;
   std::string doubt;
-  size_t committing = 0;
+  AwaitedCommits commits;
   if (const metadata::KeptTopicRef kept = call.context.image().keptTopic(id)) {
     lostGroups = co_await findGroupsWithLostOffsets(call, kept);
     doubt = co_await doubtAboutOffsets(call, kept);
-    committing = co_await awaitCommits(call, id);
+    commits = co_await awaitCommits(call, id);
   }
   Json result;
   const auto approve = [&](const controller::RestorePlan& plan) -> Result<void> {
     result = topicRestoreResult(call, id, plan, lostGroups);
     if (!doubt.empty()) result["warnings"].push_back(doubt);
+    const bool aborts = std::ranges::any_of(plan.partitions, [](const auto& one) { return !one.aborted.empty(); });
+    const bool hasCommits =
+        std::ranges::any_of(plan.partitions, [](const auto& one) { return !one.state.committers.empty(); });
+    const bool isEarly = aborts && !commits.areDone;
+    if (isEarly) result["warnings"].push_back(kStillCommitting);
+    if (hasCommits && !commits.silent.empty()) {
+      result["warnings"].push_back(
+          fmt::format("These brokers did not answer: {}. One that runs 0.10.0 aborts its part of the transactions that "
+                      "have committed since the deletion.",
+                      fmt::join(commits.silent, ", ")));
+    }
     if (Result<void> same = checkRestoreSeen(call, result); !same) return same;
     if (call.isDryRun() || call.flag("partial")) return {};
-    if (committing > 0 && std::ranges::any_of(plan.partitions, [](const auto& one) { return !one.aborted.empty(); }))
-      return failure(Error::policyViolation,
-                     "{} still committing, and the restore would abort records that are committed. Try again when all "
-                     "partitions have leaders.",
-                     counted(committing, "transaction is", "transactions are"));
+    if (isEarly) return failure(Error::policyViolation, "{}", kStillCommitting);
     if (lostGroups.empty()) return {};
     const Result<void> records = controller::checkComplete(plan);
     return failure(Error::policyViolation, "{}The offsets of {} were not kept: {}.",

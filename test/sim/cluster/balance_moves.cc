@@ -63,7 +63,8 @@ void MoveRules::checkBeginning(const metadata::Image& before, const metadata::Im
   const size_t had = racksSpanned(after, is, is.adding), gets = racksSpanned(after, is, is.removing);
   const Absence& absence = absences_[from];
   const Duration down = absence.earlier + (absence.isDown ? fleet_.world.now() - absence.since : 0s);
-  const bool isReturn = isRepair && had < gets && had < racksOwed_[name] && !absence.isDown;
+  const bool isReturn = isRepair && had < gets && chosen_[name].contains(from) && !absence.isDown;
+  chosen_[name].insert(to);
   began(name, from, to, isRepair && !isReturn);
   fleet_.marks["rack-given-up"] += gets < had;
   fleet_.marks["rack-returned"] += isReturn;
@@ -93,6 +94,9 @@ void MoveRules::watch(const metadata::Image& before, const metadata::Image& afte
     if (!before.topic(name)) continue;
     const metadata::Partition& was = *before.topic(name)->partition(0);
     if (was.replicas != is.replicas) lastMoveAt_ = now;
+    if (was.moveGoal == metadata::MoveGoal::none && !was.adding.empty() && is.adding.empty() &&
+        std::ranges::count(is.replicas, was.adding.front()) > 0)
+      chosen_.erase(name);
     if (is.moveGoal != metadata::MoveGoal::none && was.adding != is.adding) checkBeginning(before, after, name);
     if (was.moveGoal != metadata::MoveGoal::none && std::ranges::count(is.replicas, was.adding.front()) == 0)
       ++fleet_.marks["move-cancelled"];

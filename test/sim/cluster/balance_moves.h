@@ -38,7 +38,8 @@ class MoveRules {
   Fleet& fleet_;
   const Complain complain_;
   std::map<NodeId, Absence> absences_;
-  std::map<std::string, size_t> racksOwed_;  // by topic
+  std::map<std::string, size_t> racksOwed_;         // by topic
+  std::map<std::string, std::set<NodeId>> chosen_;  // by the controller, since the last move by hand that has ended
   Instant lastMoveAt_;
 };
 
