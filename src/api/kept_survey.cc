@@ -1,6 +1,7 @@
 #include "api/kept_survey.h"
 
 #include <algorithm>
+#include <set>
 
 #include "admin/coordinators.h"
 #include "admin/lookup.h"
@@ -8,7 +9,6 @@
 #include "api/routes/tables.h"
 #include "api/typed_json.h"
 #include "base/escape.h"
-#include "controller/elections.h"
 #include "storage/disks.h"
 
 namespace mq::api {
@@ -197,11 +197,18 @@ Co<AwaitedCommits> awaitCommits(Call& call, TopicId topic) {
   if (!states) co_return AwaitedCommits();
   const Json arguments = {{"topic_id", topic.toString()}, {"offset", image->offset()}};
   const std::vector<BrokerReply> replies = co_await call.askBrokers(kKeptCommitsRoute, arguments, kKeptSurveyTimeout);
-  AwaitedCommits awaited{.areDone = std::ranges::none_of(
-                             states->partitions, [](const auto& partition) { return partition->leader == kNoNode; })};
+  AwaitedCommits awaited;
+  std::set<NodeId> done;
   for (const auto& [broker, answer] : replies) {
-    if (answer) awaited.areDone = awaited.areDone && answer->value("is_done", false);
-    if (!answer && controller::mayLead(*image, broker) != controller::MayLead::no) awaited.silent.push_back(broker);
+    const bool isOlder = answer.errorCode() == Error::unsupportedVersion;
+    if (isOlder) awaited.older.push_back(broker);
+    if (isOlder || (answer && answer->value("is_done", false))) done.insert(broker);
+  }
+  const metadata::TopicRef later = call.context.image().topic(states->id);
+  for (int32_t index = 0; index < states->partitionCount(); ++index) {
+    const metadata::Partition& asked = *states->partition(index);
+    if (!done.contains(asked.leader) || !later || later->partition(index)->leaderEpoch != asked.leaderEpoch)
+      awaited.areDone = false;
   }
   co_return awaited;
 }

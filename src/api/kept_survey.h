@@ -33,8 +33,8 @@ Co<std::vector<std::string>> findGroupsWithKeptOffsets(Call& call, TopicId topic
 
 // Gives the transactions that are committing in a deleted topic time to tell the controller.
 struct AwaitedCommits {
-  bool areDone = true;              // false also if a coordinator is missing or loads
-  std::vector<NodeId> silent = {};  // running brokers that did not say, such as those of 0.10.0
+  bool areDone = true;             // false also if a coordinator is silent, loads or has moved
+  std::vector<NodeId> older = {};  // the brokers of 0.10.0, which cannot tell
 };
 Co<AwaitedCommits> awaitCommits(Call& call, TopicId topic);
 

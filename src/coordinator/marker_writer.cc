@@ -15,7 +15,6 @@ constexpr Duration kLongestPause = 1s;
 constexpr Duration kTellAfter = 10s;
 constexpr Duration kRemoteWithin = 30s;   // one attempt
 constexpr Duration kTogetherWithin = 2s;  // after that, no partition waits for the others of its leader
-constexpr int32_t kKeptWithinMs = 60'000;
 
 // It has been deleted since the transaction added it, and not for good.
 bool mayLackMarkers(const metadata::Image& image, const AddedTopic& added) {
@@ -129,9 +128,15 @@ Co<void> MarkerWriter::run(EndedTransaction ended) {
 
 // The producer's next transaction has not begun. So one that is open in that topic is this one.
 Co<void> MarkerWriter::keepCommit(const EndedTransaction& ended, const std::string& name, const AddedTopic& topic) {
-  controller::ControllerClient client = controller::ControllerClient(shard_, *node_.controller).within(kKeptWithinMs);
-  const auto kept =
-      co_await client.ask(controller::KeepCommitRequest{topic.id, topic.restoredEpoch, ended.producer.id});
+  controller::ControllerClient client =
+      controller::ControllerClient(shard_, *node_.controller).within(static_cast<int32_t>(kRemoteWithin / 1ms));
+  const controller::KeepCommitRequest request{topic.id, topic.restoredEpoch, ended.producer.id};
+  Result<controller::Answered> kept = Error::requestTimedOut;
+  // It waits for a controller as a marker waits for a leader. One of 0.10.0 lets the request fail sooner.
+  for (Instant end = shard_.now(); !kept && shard_.now() >= end;) {
+    end = shard_.now() + kRemoteWithin;
+    kept = co_await client.ask(request);
+  }
   if (kept) co_return;
   shard_.log().warning("marker-refused",
                        "{}: the transaction of producer {} has committed, but a restore of {} may abort its part: {}",

@@ -55,6 +55,7 @@ std::vector<NodeId> candidatesOf(const Partition& partition) {
 }
 
 void markDiverged(Partition& partition) {
+  partition.committers.clear();  // in a shorter log, their open transactions may be earlier ones that were aborted
   for (const NodeId node : partition.replicas)
     if (std::ranges::count(partition.diverged, node) == 0) partition.diverged.push_back(node);
 }

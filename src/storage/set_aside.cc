@@ -178,7 +178,7 @@ std::optional<SetAsideEnd> readSetAsideEnd(FileSystem& files, const std::string&
   // Only the newest segment can be torn. If all of it is, the end lies in the one before it.
   for (const LogFileName* segment : segments | std::views::reverse | std::views::take(2))
     if (end.last.epoch == kNoLeaderEpoch && !readUntilTorn(files, directory, *segment, note)) return std::nullopt;
-  return end.last.epoch != kNoLeaderEpoch ? std::optional(end) : std::nullopt;
+  return end.last.epoch != kNoLeaderEpoch || segments.size() == 1 ? std::optional(end) : std::nullopt;
 }
 
 void BatchRun::add(const record::BatchView& batch) {

@@ -1,7 +1,10 @@
 """Deleted topics: their groups' offsets, their producers and readers after a restore, and what keeping them costs."""
 import os
 import shutil
+import signal
 import time
+
+import pytest
 
 from support.api_users import cluster_with_users, connect
 from support.disk_clusters import SMALL
@@ -35,6 +38,15 @@ def refusal(node, *words):
     result = node.mq("topic", "restore", *words, check=False)
     assert result.returncode == CONFLICT, result
     return result.stderr
+
+
+def write_at(leader, producer, value):
+    coordinator, producer.node = producer.node, leader
+    producer.lost()
+    is_written = eventually(lambda: producer.write("t", 0, [value]) == 0, WITHIN)
+    producer.lost()
+    producer.node = coordinator
+    return is_written
 
 
 def events(node, kind, *flags):
@@ -138,47 +150,52 @@ def test_a_restore_commits_the_transactions_that_have_committed_since_the_deleti
 
 
 def test_a_restore_waits_for_a_commit_that_is_under_way():
-    with Quorum(1, *FAST, *settings(transaction_state_log_replication_factor=1)) as cluster:
-        node = cluster[1]
-        producer = Producer(node, "x").init()
-        other = cluster.add(2)
-        place(node, "t", [1])
-        place(node, "far", [2])
-        assert producer.add("t", [0]) == 0 and producer.add("far", [0]) == 0 and producer.write("t", 0, [b"debit"]) == 0
+    with Quorum(1, *FAST, *settings(transaction_state_log_replication_factor=1), brokers=1) as cluster:
+        coordinator = cluster[2]
+        producer = Producer(coordinator, "x").init()
+        node, other = cluster.add(3), cluster.add(4)
+        place(node, "t", [3])
+        place(node, "far", [4])
+        assert eventually(lambda: producer.add("t", [0]) == producer.add("far", [0]) == 0, WITHIN)
+        assert write_at(node, producer, b"debit")
         other.stop()
         node.mq("topic", "delete", "t", "--yes")
         assert producer.end(True) == 0
         assert "still committing" in node.mq("topic", "restore", "t", "--dry-run").stderr
         assert "still committing" in refusal(node, "t")
+        coordinator.process.send_signal(signal.SIGSTOP)
+        try:
+            assert "still committing" in refusal(node, "t")
+        finally:
+            coordinator.process.send_signal(signal.SIGCONT)
         other.start()
         assert eventually(lambda: node.mq("topic", "restore", "t", check=False).returncode == 0, WITHIN)
         assert eventually(lambda: settled(node, [("t", 0)]), WITHIN) and visible(node, "t", 0) == [b"debit"]
 
 
-def test_a_shorter_copy_does_not_take_an_aborted_transaction_for_the_committed_one():
+@pytest.mark.parametrize("leads", ["in the restore", "after an unclean election"])
+def test_a_shorter_copy_does_not_take_an_aborted_transaction_for_the_committed_one(leads):
     with Quorum(1, *FAST) as cluster:
         node = cluster[1]
         producer = Producer(node, "x").init()
         leader, follower = cluster.add(2), cluster.add(3)
         place(node, "t", [2, 3], min_insync_replicas=1)
-
-        def write(value):
-            assert producer.add("t", [0]) == 0
-            producer.lost()
-            producer.node = leader
-            assert eventually(lambda: producer.write("t", 0, [value]) == 0, WITHIN)
-            producer.lost()
-            producer.node = node
-
-        write(b"aborted")
+        assert producer.add("t", [0]) == 0 and write_at(leader, producer, b"aborted")
         follower.stop()
         assert producer.end(False) == 0
-        write(b"committed")
+        assert producer.add("t", [0]) == 0 and write_at(leader, producer, b"committed")
         node.mq("topic", "delete", "t", "--yes")
         assert producer.end(True) == 0
+        if leads == "after an unclean election":
+            node.mq("topic", "restore", "t")
+            assert eventually(lambda: settled(leader, [("t", 0)]), WITHIN) and visible(leader, "t", 0) == [b"committed"]
         leader.stop()
         follower.start()
-        assert f"producer {producer.id}," in node.mq("topic", "restore", "t", "--partial", "--yes").stderr
+        if leads == "in the restore":
+            assert f"producer {producer.id}," in node.mq("topic", "restore", "t", "--partial", "--yes").stderr
+        else:
+            node.mq("leader", "elect", "t", "--unclean", "--yes")
+        assert eventually(lambda: follower.mq("consume", "t", "-e", check=False).returncode == 0, WITHIN)
         assert eventually(lambda: settled(follower, [("t", 0)]), WITHIN) and visible(follower, "t", 0) == []
 
 

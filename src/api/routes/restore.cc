@@ -370,11 +370,11 @@ Reply restoreKeptTopic(Call& call, TopicId id) {
         std::ranges::any_of(plan.partitions, [](const auto& one) { return !one.state.committers.empty(); });
     const bool isEarly = aborts && !commits.areDone;
     if (isEarly) result["warnings"].push_back(kStillCommitting);
-    if (hasCommits && !commits.silent.empty()) {
+    if (hasCommits && !commits.older.empty()) {
       result["warnings"].push_back(
-          fmt::format("These brokers did not answer: {}. One that runs 0.10.0 aborts its part of the transactions that "
-                      "have committed since the deletion.",
-                      fmt::join(commits.silent, ", ")));
+          fmt::format("These brokers run 0.10.0, and as leaders abort the transactions that have committed since the "
+                      "deletion: {}.",
+                      fmt::join(commits.older, ", ")));
     }
     if (Result<void> same = checkRestoreSeen(call, result); !same) return same;
     if (call.isDryRun() || call.flag("partial")) return {};
