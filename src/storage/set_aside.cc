@@ -17,7 +17,7 @@
 namespace mq::storage {
 namespace {
 
-constexpr uint64_t kAsideCopyBytes = 1_MiB;
+constexpr uint64_t kAsideCopyBytes = 1_MiB, kTornBytesMax = 16_MiB;
 
 std::string setAsideRoot(const std::string& dataDirectory) { return dataDirectory + "/quarantine/truncated"; }
 
@@ -51,10 +51,9 @@ std::string withoutCopyNumber(const std::string& name) {
 
 // Visits the batches up to the first damage. False: an intact batch may lie behind that, so it is no torn write.
 template <class Visit>
-bool readUntilTorn(FileSystem& files, const std::string& directory, const LogFileName& name, Visit visit) {
-  constexpr uint64_t kTornBytesMax = 16_MiB;
-  const FileRef log = files.open(directory + "/" + name.name, OpenMode::read);
-  BatchReader reader(*log, name.base, {.nextOffset = name.base});
+bool readUntilTorn(FileSystem& files, const std::string& path, Offset base, Visit visit) {
+  const FileRef log = files.open(path, OpenMode::read);
+  BatchReader reader(*log, base, {.nextOffset = base});
   while (const std::optional<record::BatchView> batch = reader.next()) visit(*batch);
   const uint64_t validEnd = reader.result().validEnd;
   if (log->size() - validEnd > kTornBytesMax) return false;
@@ -70,6 +69,16 @@ bool readUntilTorn(FileSystem& files, const std::string& directory, const LogFil
     if (next.kind == record::NextBatch::Kind::whole && record::BatchView(next.batch).crcOk()) return false;
   }
   return true;
+}
+
+// As a crash leaves a copy that had just begun.
+bool hasOnlyTornWrite(FileSystem& files, const std::string& directory) {
+  const std::vector<DirectoryEntry> segments = segmentsIn(files, directory);
+  if (segments.size() != 1 || segments.front().size > kTornBytesMax) return false;
+  bool hasBatch = false;
+  const auto note = [&hasBatch](const record::BatchView&) { hasBatch = true; };
+  const std::string& name = segments.front().name;
+  return readUntilTorn(files, directory + "/" + name, parseFileName(name)->base, note) && !hasBatch;
 }
 
 }  // namespace
@@ -113,7 +122,7 @@ bool holdsRecords(FileSystem& files, const std::string& directory) {
 }
 
 void markSetAside(FileSystem& files, const std::string& directory, Offset logStart) {
-  if (!holdsRecords(files, directory)) return;
+  if (!holdsRecords(files, directory) || hasOnlyTornWrite(files, directory)) return;
   for (const DirectoryEntry& entry : segmentsIn(files, directory))  // the journal no longer covers them
     files.open(directory + "/" + entry.name, OpenMode::read)->sync();
   const FileRef mark = files.open(fmt::format("{}/{}", directory, kSetAsideFile), OpenMode::create);
@@ -177,8 +186,9 @@ std::optional<SetAsideEnd> readSetAsideEnd(FileSystem& files, const std::string&
   const auto note = [&end](const record::BatchView& batch) { end.last = {batch.leaderEpoch(), batch.nextOffset()}; };
   // Only the newest segment can be torn. If all of it is, the end lies in the one before it.
   for (const LogFileName* segment : segments | std::views::reverse | std::views::take(2))
-    if (end.last.epoch == kNoLeaderEpoch && !readUntilTorn(files, directory, *segment, note)) return std::nullopt;
-  return end.last.epoch != kNoLeaderEpoch || segments.size() == 1 ? std::optional(end) : std::nullopt;
+    if (end.last.epoch == kNoLeaderEpoch && !readUntilTorn(files, directory + "/" + segment->name, segment->base, note))
+      return std::nullopt;
+  return end.last.epoch != kNoLeaderEpoch ? std::optional(end) : std::nullopt;
 }
 
 void BatchRun::add(const record::BatchView& batch) {
@@ -208,7 +218,7 @@ std::vector<BatchRun> readSetAsideRuns(FileSystem& files, const std::string& dir
     bytes += batch.sizeBytes();
   };
   for (const LogFileName* segment : segments)
-    if (runs.empty() && !readUntilTorn(files, directory, *segment, add)) return {};
+    if (runs.empty() && !readUntilTorn(files, directory + "/" + segment->name, segment->base, add)) return {};
   return runs;
 }
 
