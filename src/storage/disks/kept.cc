@@ -34,6 +34,9 @@ Co<void> Disks::State::discardKept(DiskIndex disk, TopicIdPartition id, Removal 
 
 // The entry is durable before the folder gets its name back.
 Co<void> Disks::State::placeKept(TopicIdPartition id) {
+  for (DiskIndex disk = 0; disk < disks.size(); ++disk)  // the folder may be on its way to kept/
+    if (isUsable(*disks[disk]) && disks[disk]->directory->heldKept->ids.contains(id))
+      co_await disks[disk]->directory->holdKept(id);
   const DiskParts* keeper = keeperOf(id);
   if (keeper == nullptr) co_return;
   if (find(table.replica(id).disk) == nullptr && keeper->directory->kept.at(id).hasFiles)

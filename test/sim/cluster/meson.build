@@ -29,6 +29,7 @@ test('sim hidden divergence', mq_sim, args: ['--links', '1970232541'], suite: 's
 test('sim queues', mq_sim, args: ['--queues', '--jobs', '1', '--runs', '100'], suite: 'sim', timeout: 900)
 test('sim recovery', mq_sim, args: ['--recovery', '--jobs', '1', '--runs', '30'], suite: 'sim', timeout: 900)
 test('sim full store', mq_sim, args: ['--tiers', '7330113'], suite: 'sim')  # it fills between an upload and its manifest
+test('sim restore during a start', mq_sim, args: ['--kept', '128'], suite: 'sim')  # the log is on its way to kept/
 test('sim rival quorums', mq_sim, args: ['--recovery', '7310093'], suite: 'sim')  # an empty node joins the one that gives way
 test('sim racks', mq_sim, args: ['--racks', '--jobs', '1', '--runs', '12'], suite: 'sim', timeout: 900)
 test('sim removals', mq_sim, args: ['--removals', '--jobs', '1', '--runs', '24'], suite: 'sim', timeout: 900)
