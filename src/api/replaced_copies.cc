@@ -207,7 +207,7 @@ class ReplacedCopies {
     const bool isRemoved = co_await shard_.run(Pool::background, remove, disk);
     if (isRemoved)
       shard_.log().info("records-set-aside", "{} is deleted, because {}", copy.path,
-                        isErased ? "its topic is" : "the partition's leader has all its records");
+                        isErased ? "its topic is" : "the partition's leader has all its records that retention keeps");
     co_return true;
   } catch (const kj::Exception& reason) {
     warn(copy.path, reason);

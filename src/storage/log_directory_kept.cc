@@ -284,7 +284,8 @@ Co<void> LogDirectory::State::discardKept(TopicIdPartition id, Removal how, std:
   try {
     if (Kept& entry = kept.at(id); how == Removal::unproven && entry.hasFiles) {
       entry.isLeaving = true;
-      co_await quarantineAs(keptName(entry.folder), directoryName({topic, id.partition}), entry.folder.start, how);
+      co_await quarantineAs(keptName(entry.folder), directoryName({topic, id.partition}),
+                            {entry.folder.start, entry.folder.mark}, how);
       co_await syncKept();
       kept.erase(id);
     } else {

@@ -12,7 +12,10 @@ namespace mq::storage {
 
 Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId topic, RemovalOf removalOf) {
   const OpenTicket ticket = co_await claimName(name, topic, std::move(removalOf));
-  if (ticket.cancelled || offline || !kept.contains({topic, name.partition})) co_return ticket;
+  if (ticket.cancelled || offline) co_return ticket;
+  // A start may still be moving the log to kept/ from the name that it had before its restore.
+  if (heldKept->ids.contains({topic, name.partition})) co_await holdKept({topic, name.partition});
+  if (!kept.contains({topic, name.partition})) co_return ticket;
   const Kept& entry = kept.at({topic, name.partition});
   auto inspected = shard.now() < entry.sparedUntil ? entry.inspected : nullptr;
   if (!co_await takeBack(name, topic)) co_return ticket;
@@ -338,14 +341,17 @@ Co<void> LogDirectory::State::unlinkDirectory(std::string name) {
 }
 
 Co<void> LogDirectory::State::quarantine(std::string name, Removal why) {
-  const Offset start = why == Removal::unproven ? catalog.get(Catalog::logStart, partitionNamed(name), {}) : Offset(0);
-  return quarantineAs(name, name, start, why);
+  const auto stored = [&](Catalog::Column column) {
+    return why == Removal::unproven ? catalog.get(column, partitionNamed(name), {}) : Offset(0);
+  };
+  return quarantineAs(name, name, {stored(Catalog::logStart), stored(Catalog::recoveryPoint)}, why);
 }
 
-Co<void> LogDirectory::State::quarantineAs(std::string name, std::string as, Offset start, Removal why) {
+Co<void> LogDirectory::State::quarantineAs(std::string name, std::string as, OffsetRange synced, Removal why) {
   if (why == Removal::unproven)
-    co_await runRetrying(
-        Pool::sync, [&files = shard.files(), directory = path(name), start] { markSetAside(files, directory, start); });
+    co_await runRetrying(Pool::sync, [&files = shard.files(), directory = path(name), synced] {
+      markSetAside(files, directory, synced);
+    });
   const std::string aside = path(kQuarantineDirectory);
   const std::string to = co_await shard.run(Pool::sync, [&files = shard.files(), root = options.path, name, as] {
     return moveToQuarantine(files, root, name, as);

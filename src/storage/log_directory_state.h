@@ -145,7 +145,7 @@ struct LogDirectory::State {
   size_t unrecovered() const;
   Co<void> unlinkDirectory(std::string name);
   Co<void> quarantine(std::string name, Removal why);
-  Co<void> quarantineAs(std::string name, std::string as, Offset start, Removal why);
+  Co<void> quarantineAs(std::string name, std::string as, OffsetRange synced, Removal why);
   Co<void> renameDurably(std::string from, std::string to);
   // Callers share one sync, so that many deletions do not queue theirs ahead of the syncs of producers.
   kj::Promise<void> syncDirectory(const std::string& directory);

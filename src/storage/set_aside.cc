@@ -49,14 +49,16 @@ std::string withoutCopyNumber(const std::string& name) {
   return dot != std::string::npos && parseNumber(name.substr(dot + 1), INT32_MAX) ? name.substr(0, dot) : name;
 }
 
-// Visits the batches up to the first damage. False: an intact batch may lie behind that, so it is no torn write.
+// Visits the batches up to the first damage. False: that is no torn write, because it lies below the
+// recovery point, or an intact batch may lie behind it.
 template <class Visit>
-bool readUntilTorn(FileSystem& files, const std::string& path, Offset base, Visit visit) {
+bool readUntilTorn(FileSystem& files, const std::string& path, Offset base, Offset recoveryPoint, Visit visit) {
   const FileRef log = files.open(path, OpenMode::read);
   BatchReader reader(*log, base, {.nextOffset = base});
   while (const std::optional<record::BatchView> batch = reader.next()) visit(*batch);
   const uint64_t validEnd = reader.result().validEnd;
-  if (log->size() - validEnd > kTornBytesMax) return false;
+  if (log->size() == validEnd) return true;
+  if (reader.result().nextOffset < recoveryPoint || log->size() - validEnd > kTornBytesMax) return false;
   Buffer tail(log->size() - validEnd);
   tail.resize(log->read(validEnd, tail));
   using record::Layout;
@@ -72,13 +74,21 @@ bool readUntilTorn(FileSystem& files, const std::string& path, Offset base, Visi
 }
 
 // As a crash leaves a copy that had just begun.
-bool hasOnlyTornWrite(FileSystem& files, const std::string& directory) {
+bool hasOnlyTornWrite(FileSystem& files, const std::string& directory, Offset recoveryPoint) {
   const std::vector<DirectoryEntry> segments = segmentsIn(files, directory);
   if (segments.size() != 1 || segments.front().size > kTornBytesMax) return false;
   bool hasBatch = false;
   const auto note = [&hasBatch](const record::BatchView&) { hasBatch = true; };
   const std::string& name = segments.front().name;
-  return readUntilTorn(files, directory + "/" + name, parseFileName(name)->base, note) && !hasBatch;
+  return readUntilTorn(files, directory + "/" + name, parseFileName(name)->base, recoveryPoint, note) && !hasBatch;
+}
+
+// What markSetAside() has stored. A full disk leaves the file empty.
+OffsetRange readMark(FileSystem& files, const std::string& directory) {
+  const std::string text = files.readFile(fmt::format("{}/{}", directory, kSetAsideFile), 1_KiB);
+  const auto offsetIn = [](std::string_view word) { return Offset(parseNumber(word, INT64_MAX).value_or(0)); };
+  const size_t space = text.find(' ');
+  return {offsetIn(text.substr(0, space)), space == std::string::npos ? Offset(0) : offsetIn(text.substr(space + 1))};
 }
 
 }  // namespace
@@ -121,13 +131,13 @@ bool holdsRecords(FileSystem& files, const std::string& directory) {
   return std::ranges::any_of(segmentsIn(files, directory), [](const DirectoryEntry& entry) { return entry.size > 0; });
 }
 
-void markSetAside(FileSystem& files, const std::string& directory, Offset logStart) {
-  if (!holdsRecords(files, directory) || hasOnlyTornWrite(files, directory)) return;
+void markSetAside(FileSystem& files, const std::string& directory, OffsetRange synced) {
+  if (!holdsRecords(files, directory) || hasOnlyTornWrite(files, directory, synced.end)) return;
   for (const DirectoryEntry& entry : segmentsIn(files, directory))  // the journal no longer covers them
     files.open(directory + "/" + entry.name, OpenMode::read)->sync();
   const FileRef mark = files.open(fmt::format("{}/{}", directory, kSetAsideFile), OpenMode::create);
   try {
-    if (logStart > Offset(0)) mark->write(0, asBytes(fmt::to_string(logStart)));
+    mark->write(0, asBytes(fmt::format("{} {}", synced.first, synced.end)));
   } catch (const kj::Exception& reason) {
     if (!isNoSpace(reason)) throw;  // an empty file marks the directory as well
   }
@@ -179,14 +189,14 @@ std::optional<SetAsideEnd> readSetAsideEnd(FileSystem& files, const std::string&
     if (file.kind == LogFileKind::log && file.size > 0) segments.push_back(&file);
   }
   if (!topic || segments.empty()) return std::nullopt;
-  const Offset marked(
-      parseNumber(files.readFile(fmt::format("{}/{}", directory, kSetAsideFile), 1_KiB), INT64_MAX).value_or(0));
-  const Offset start = std::max(marked, segments.front()->base);
+  const OffsetRange synced = readMark(files, directory);
+  const Offset start = std::max(synced.first, segments.front()->base);
   SetAsideEnd end{*topic, start, {kNoLeaderEpoch, start}};
   const auto note = [&end](const record::BatchView& batch) { end.last = {batch.leaderEpoch(), batch.nextOffset()}; };
   // Only the newest segment can be torn. If all of it is, the end lies in the one before it.
   for (const LogFileName* segment : segments | std::views::reverse | std::views::take(2))
-    if (end.last.epoch == kNoLeaderEpoch && !readUntilTorn(files, directory + "/" + segment->name, segment->base, note))
+    if (end.last.epoch == kNoLeaderEpoch &&
+        !readUntilTorn(files, directory + "/" + segment->name, segment->base, synced.end, note))
       return std::nullopt;
   return end.last.epoch != kNoLeaderEpoch ? std::optional(end) : std::nullopt;
 }
@@ -218,7 +228,8 @@ std::vector<BatchRun> readSetAsideRuns(FileSystem& files, const std::string& dir
     bytes += batch.sizeBytes();
   };
   for (const LogFileName* segment : segments)
-    if (runs.empty() && !readUntilTorn(files, directory + "/" + segment->name, segment->base, add)) return {};
+    if (runs.empty() && !readUntilTorn(files, directory + "/" + segment->name, segment->base, Offset(0), add))
+      return {};
   return runs;
 }
 

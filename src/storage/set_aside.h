@@ -23,8 +23,9 @@ std::string makeSetAsideDirectory(FileSystem& files, const std::string& dataDire
                                   OffsetRange offsets);
 // Copies the bytes [from, end) of a segment to a new file, durably. Leaves no file behind if it fails.
 void copyAside(FileSystem& files, const File& segment, uint64_t from, uint64_t end, const std::string& target);
-// Marks a partition directory before its move to quarantine/, unless it has no records.
-void markSetAside(FileSystem& files, const std::string& directory, Offset logStart);
+// Marks a partition directory before its move to quarantine/, unless it has no records. The mark stores `synced`, the
+// log start and the recovery point.
+void markSetAside(FileSystem& files, const std::string& directory, OffsetRange synced);
 bool holdsRecords(FileSystem& files, const std::string& directory);
 // For a log that is offline: moves the segments that end within `offsets` aside, and the last one too if `isAll`.
 void moveSegmentsAside(FileSystem& files, const std::string& dataDirectory, const TopicPartition& name,

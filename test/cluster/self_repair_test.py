@@ -116,15 +116,16 @@ def test_a_rack_that_a_repair_has_given_up_returns_and_a_layout_by_hand_stays():
         assert (holders(cluster, "moved"), holders(cluster, "fixed")) == (by_hand, {2, 3, 4})
 
 
-def lengthen_batch(segment, offset):
+def damage_batch(segment, offset, position):
     data, at = bytearray(segment.read_bytes()), 0
     while struct.unpack_from(">q", data, at)[0] < offset:
         at += 12 + struct.unpack_from(">i", data, at + 8)[0]
-    data[at + 9] ^= 1
+    data[at + position] ^= 1
     segment.write_bytes(data)
 
 
-@pytest.mark.parametrize("source", ["whole", "a backup", "a trimmed backup", "a backup, and a wrong length at 10", "a backup, and a wrong length at 15"])
+@pytest.mark.parametrize("source", ["whole", "a backup", "a trimmed backup", "a backup, and a wrong length at 10", "a backup, and a wrong length at 15",
+                                    "a backup, and a wrong record at 15"])
 def test_a_returning_broker_deletes_its_replaced_copy_only_if_the_leader_has_those_records(source):
     with Quorum(1, *QUICK, "--set=balance.mode=repair", brokers=3) as cluster:
         place(cluster[2], "t", [2, 3])
@@ -137,8 +138,8 @@ def test_a_returning_broker_deletes_its_replaced_copy_only_if_the_leader_has_tho
             produce(cluster, 10, 15)
         produce(cluster, 15, 20)
         assert cluster[3].stop() == 0
-        if "wrong length" in source:
-            lengthen_batch(max(cluster[3].data.glob("t-0/*.log")), shared)
+        if "wrong" in source:
+            damage_batch(max(cluster[3].data.glob("t-0/*.log")), shared, 9 if "length" in source else 65)
         if source != "whole":
             assert eventually(lambda: cluster.describe("t", cluster[2])[0]["isr"] == [2], WITHIN)
             cluster[2].stop()
