@@ -68,8 +68,8 @@ void images() {
              best(3, [&](int) { metadata::apply(metadata::emptyImage(), *metadata::decodeRecords(snapshot), 1, 1); }));
 }
 
-controller::CreateTopicsRequest topics(std::string name, int count, int32_t partitions) {
-  controller::CreateTopicsRequest request;
+planner::CreateTopicsRequest topics(std::string name, int count, int32_t partitions) {
+  planner::CreateTopicsRequest request;
   for (int i = 0; i < count; ++i) request.topics.push_back({fmt::format("{}-{}", name, i), partitions, 1, {}, {}});
   return request;
 }
@@ -84,7 +84,7 @@ Co<void> onDisk(Shard& shard, std::string directory) {
     controller::Controller controller(shard, options, {&feed});
     co_await controller.start();
     controller::ControllerClient client(shard, controller);
-    controller::BrokerRegistration registration;
+    elections::BrokerRegistration registration;
     registration.id = NodeId(1);
     registration.incarnation = shard.random().uuid();
     registration.listeners = {{"PLAINTEXT", "", 9092, 0}};
@@ -103,7 +103,7 @@ Co<void> onDisk(Shard& shard, std::string directory) {
     for (int i = 0; i < 100; ++i) (void)co_await client.allocateProducerIds();
     fmt::print("one change at a time, each                  {:9.3f} ms\n", (now() - start) / 100);
     start = now();
-    std::vector<kj::Promise<Result<controller::ProducerIdBlock>>> answers;
+    std::vector<kj::Promise<Result<planner::ProducerIdBlock>>> answers;
     for (int i = 0; i < 1000; ++i) answers.push_back(client.allocateProducerIds());
     for (auto& answer : answers) (void)co_await answer;
     fmt::print("1,000 changes at once, each                 {:9.3f} ms\n", (now() - start) / 1000);

@@ -42,11 +42,11 @@ Co<std::vector<Result<void>>> createAcls(Context& context, const Principal& prin
   if (auto allowed = authorizeAclAccess(context, principal, Operation::alter); !allowed)
     co_return refuseAclItems<void>(acls.size(), allowed.failure());
   std::vector<Result<void>> results;
-  controller::AlterSecurityRequest request{.validateOnly = validateOnly};
+  planner::AlterSecurityRequest request{.validateOnly = validateOnly};
   for (const metadata::Acl& acl : acls)
     if (results.emplace_back(security::checkAcl(acl))) request.createAcls.push_back(acl);
 
-  Result<controller::AlterSecurityResponse> stored;
+  Result<planner::AlterSecurityResponse> stored;
   if (!request.createAcls.empty()) stored = co_await context.controllerFor(principal).alterSecurity(std::move(request));
   for (size_t i = 0; i < acls.size(); ++i) {
     if (results[i] && !stored) results[i] = stored.failure();
@@ -62,7 +62,7 @@ Co<std::vector<Result<std::vector<metadata::Acl>>>> deleteAcls(Context& context,
   if (auto allowed = authorizeAclAccess(context, principal, Operation::alter); !allowed)
     co_return refuseAclItems<Deleted>(filters.size(), allowed.failure());
   std::vector<Result<Deleted>> results(filters.size());
-  controller::AlterSecurityRequest request{.validateOnly = validateOnly};
+  planner::AlterSecurityRequest request{.validateOnly = validateOnly};
   for (size_t i = 0; i < filters.size(); ++i) {
     if (auto valid = security::checkFilter(filters[i]); valid)
       request.deleteAcls.push_back(std::move(filters[i]));

@@ -11,11 +11,11 @@
 namespace mq::admin {
 namespace {
 
-using controller::Change;
+using planner::Change;
 
 void recordChanges(Context& context, const Principal& principal, std::string_view kind, WallMs time,
-                   controller::Changes changes) {
-  controller::Event event{.time = time, .kind = std::string(kind), .author = authorOf(principal)};
+                   planner::Changes changes) {
+  planner::Event event{.time = time, .kind = std::string(kind), .author = authorOf(principal)};
   for (const Change& change : changes)
     if (!change.topic.empty()) event.topics.try_emplace(change.topic);
   event.changes = std::move(changes);
@@ -29,9 +29,9 @@ std::string finalOperands(std::span<const std::string> names) {
 }
 
 // One for each topic, because a reader may be allowed to describe only some.
-controller::Changes changesOfOffsets(const std::string& group, const GroupPositions& before, const NewOffsets& after,
-                                     WallMs time) {
-  controller::Changes changes;
+planner::Changes changesOfOffsets(const std::string& group, const GroupPositions& before, const NewOffsets& after,
+                                  WallMs time) {
+  planner::Changes changes;
   for (const auto& [partition, to] : after) {
     const auto was = before.offsets.find(partition);
     Change::Value value{.name = fmt::format("{}:{}", partition.topic, partition.partition)};
@@ -48,7 +48,7 @@ controller::Changes changesOfOffsets(const std::string& group, const GroupPositi
   }
   for (Change& change : changes) {
     const bool isDeleted = !change.values.front().to;
-    change.summary = controller::summaryOfValues(
+    change.summary = planner::summaryOfValues(
         fmt::format("offsets of group {} were {}", quoteShort(group), isDeleted ? "deleted" : "reset"), change.values);
     change.undo = restoreCommand(group, time);
     if (before.isShare) change.note = "The acknowledgements and delivery counts above the start offsets are gone.";
@@ -70,7 +70,7 @@ std::string restoreCommand(std::string_view group, WallMs event, std::string_vie
 bool recordOffsets(Context& context, const Principal& principal, const std::string& group, const GroupPositions& before,
                    const NewOffsets& after) {
   const WallMs now = context.shard().wallNow();
-  controller::Changes changes = changesOfOffsets(group, before, after, now);
+  planner::Changes changes = changesOfOffsets(group, before, after, now);
   if (changes.empty()) return false;
   recordChanges(context, principal, kOffsetsChanged, now, std::move(changes));
   return true;
@@ -81,7 +81,7 @@ void recordGroupDeletion(Context& context, const Principal& principal, const std
   NewOffsets none;
   for (const auto& entry : before.offsets) none.try_emplace(entry.first);
   const WallMs now = context.shard().wallNow();
-  controller::Changes changes = changesOfOffsets(group, before, none, now);
+  planner::Changes changes = changesOfOffsets(group, before, none, now);
   Change deletion{.subject = "group:" + group, .summary = fmt::format("group {} was deleted", quoteShort(group))};
   if (changes.empty()) deletion.note = "The group had no offsets. It exists again when a member joins.";
   changes.insert(changes.begin(), std::move(deletion));
@@ -94,10 +94,10 @@ void recordRecordDeletion(Context& context, const Principal& principal, const st
   recordChange(
       context, principal, "records-deleted",
       {.subject = "topic:" + topic,
-       .summary = controller::summaryOfValues(fmt::format("records of topic {} were deleted; start", topic), starts),
+       .summary = planner::summaryOfValues(fmt::format("records of topic {} were deleted; start", topic), starts),
        .values = std::move(starts),
-       .undo = keptSince ? controller::recordsRestoreCommand(topic, *keptSince, " --if-deleted") : "",
-       .note = std::string(keptSince ? controller::kWhileKeptNote
+       .undo = keptSince ? planner::recordsRestoreCommand(topic, *keptSince, " --if-deleted") : "",
+       .note = std::string(keptSince ? planner::kWhileKeptNote
                                      : "These records were not kept, and cannot be brought back."),
        .topic = topic});
 }
@@ -107,7 +107,7 @@ void recordRecordsRestore(Context& context, const Principal& principal, const st
   recordChange(
       context, principal, "records-restored",
       {.subject = "topic:" + topic,
-       .summary = controller::summaryOfValues(fmt::format("records of topic {} were restored; start", topic), starts),
+       .summary = planner::summaryOfValues(fmt::format("records of topic {} were restored; start", topic), starts),
        .values = std::move(starts),
        .note = "'mq topic trim' deletes them again.",
        .topic = topic});
@@ -119,7 +119,7 @@ void recordLogLevel(Context& context, const Principal& principal, std::string fr
                 .values = {{"root", std::move(from), std::move(to)}},
                 .note = "A restart brings logging.level back, and kafka-configs can set the former level.",
                 .isSetting = true};
-  change.summary = controller::summaryOfValues(fmt::format("log level of broker {}", context.node()), change.values);
+  change.summary = planner::summaryOfValues(fmt::format("log level of broker {}", context.node()), change.values);
   recordChange(context, principal, "config-changed", std::move(change));
 }
 
@@ -167,7 +167,7 @@ void recordDiskMove(Context& context, const Principal& principal, const TopicPar
     change.values.front().from = from;
     change.undo = fmt::format("echo {} | mq reassign apply", shellWord(formats::jsonText(plan)));
   }
-  change.summary = controller::summaryOfValues(fmt::format("disk on broker {}", context.node()), change.values);
+  change.summary = planner::summaryOfValues(fmt::format("disk on broker {}", context.node()), change.values);
   recordChange(context, principal, "replica-moved", std::move(change));
 }
 

@@ -30,9 +30,9 @@ std::string restoreCommand(std::string_view group, WallMs event, std::string_vie
 
 // The values are the log start offsets of partitions. `keptSince` is set if a restore can take the deletion back.
 void recordRecordDeletion(Context& context, const Principal& principal, const std::string& topic,
-                          std::vector<controller::Change::Value> starts, std::optional<WallMs> keptSince);
+                          std::vector<planner::Change::Value> starts, std::optional<WallMs> keptSince);
 void recordRecordsRestore(Context& context, const Principal& principal, const std::string& topic,
-                          std::vector<controller::Change::Value> starts);
+                          std::vector<planner::Change::Value> starts);
 void recordLogLevel(Context& context, const Principal& principal, std::string from, std::string to);
 void recordVoterChange(Context& context, const Principal& principal, NodeId node, bool isVoter);
 void recordMemberRemoval(Context& context, const Principal& principal, const std::string& group,
@@ -48,6 +48,6 @@ void recordLinkChange(Context& context, const Principal& principal, std::string_
                       std::span<const std::string> names);
 
 // Any other change. `kind` is one of monitor::kListedEventKinds.
-void recordChange(Context& context, const Principal& principal, std::string_view kind, controller::Change change);
+void recordChange(Context& context, const Principal& principal, std::string_view kind, planner::Change change);
 
 }  // namespace mq::admin

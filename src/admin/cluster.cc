@@ -6,8 +6,8 @@
 #include "admin/lookup.h"
 #include "admin/metadata_version.h"
 #include "admin/preview.h"
-#include "controller/live_majority.h"
-#include "controller/members.h"
+#include "quorum/live_majority.h"
+#include "quorum/members.h"
 
 namespace mq::admin {
 namespace {
@@ -17,13 +17,13 @@ void auditClusterChange(Context& context, const Principal& principal, std::strin
   context.audit().changed(principal, action, security::Resource::cluster().toString(), outcome, detail);
 }
 
-Co<Result<controller::QuorumState>> readQuorum(Context& context, int32_t timeoutMs) {
-  auto answered = co_await context.controller().within(timeoutMs).ask(controller::DescribeQuorumRequest());
+Co<Result<quorum::QuorumState>> readQuorum(Context& context, int32_t timeoutMs) {
+  auto answered = co_await context.controller().within(timeoutMs).ask(quorum::DescribeQuorumRequest());
   if (!answered) co_return answered.failure();
-  co_return std::get<controller::QuorumState>(std::move(answered->response));
+  co_return std::get<quorum::QuorumState>(std::move(answered->response));
 }
 
-Co<Result<void>> checkVoterChange(Context& context, controller::ChangeVoterRequest request, int32_t timeoutMs) {
+Co<Result<void>> checkVoterChange(Context& context, quorum::ChangeVoterRequest request, int32_t timeoutMs) {
   if (request.id < NodeId(0) || request.directory.isZero())
     co_return failure(Error::invalidRequest, "the request needs a node id and a directory id");
   const auto quorum = co_await readQuorum(context, timeoutMs);
@@ -34,14 +34,14 @@ Co<Result<void>> checkVoterChange(Context& context, controller::ChangeVoterReque
   if (isVoter && request.isVoter)
     co_return failure(Error::duplicateVoter, "node {} with directory {} is already a voter", request.id,
                       request.directory);
-  if (!isVoter && !request.isVoter && !controller::hasLostVote(context.image(), request.id))
+  if (!isVoter && !request.isVoter && !quorum::hasLostVote(context.image(), request.id))
     co_return failure(Error::voterNotFound, "node {} with directory {} is not a voter", request.id, request.directory);
   if (isVoter && quorum->voters.size() == 1)
     co_return failure(Error::invalidRequest, "the last voter cannot be removed");
   co_return Result<void>();
 }
 
-Co<Result<void>> changeVoterIfNeeded(Context& context, controller::ChangeVoterRequest request, int32_t timeoutMs) {
+Co<Result<void>> changeVoterIfNeeded(Context& context, quorum::ChangeVoterRequest request, int32_t timeoutMs) {
   if (auto checked = co_await checkVoterChange(context, request, timeoutMs); !checked) co_return checked;
   const auto changed = co_await context.controller().within(timeoutMs).ask(request);
   if (!changed) co_return changed.failure();
@@ -51,7 +51,7 @@ Co<Result<void>> changeVoterIfNeeded(Context& context, controller::ChangeVoterRe
 // The controller removes a silent observer after broker.session.timeout.ms, unless it keeps a lost vote for it. So this
 // gives up that vote, and waits for the removal.
 Co<Result<void>> forgetObserver(Context& context, NodeId node) {
-  using Replica = controller::QuorumState::Replica;
+  using Replica = quorum::QuorumState::Replica;
   constexpr Duration kPoll = 200ms, kSilenceNeeded = 2s, kWaitMax = 25s;
   const Instant began = context.shard().now();
   std::optional<WallMs> firstContact;
@@ -69,8 +69,8 @@ Co<Result<void>> forgetObserver(Context& context, NodeId node) {
     if (std::exchange(term, quorum->term) != quorum->term) firstContact = observer->lastFetch;
     if (observer->lastFetch - *firstContact > kPoll / 1ms)
       co_return failure(Error::invalidRequest, "node {} is running and would join again; stop it first", node);
-    if (context.shard().now() - began >= kSilenceNeeded && controller::hasLostVote(context.image(), node)) {
-      const controller::ChangeVoterRequest leave{.id = node, .directory = observer->directory, .isVoter = false};
+    if (context.shard().now() - began >= kSilenceNeeded && quorum::hasLostVote(context.image(), node)) {
+      const quorum::ChangeVoterRequest leave{.id = node, .directory = observer->directory, .isVoter = false};
       if (auto left = co_await changeVoterIfNeeded(context, leave, 0); !left) co_return left;
     }
     co_await context.shard().after(kPoll);
@@ -81,14 +81,14 @@ Co<Result<void>> forgetObserver(Context& context, NodeId node) {
 
 }  // namespace
 
-Co<Result<controller::QuorumState>> describeQuorum(Context& context, const Principal& principal, int32_t timeoutMs) {
+Co<Result<quorum::QuorumState>> describeQuorum(Context& context, const Principal& principal, int32_t timeoutMs) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
     co_return allowed.failure();
   co_return co_await readQuorum(context, timeoutMs);
 }
 
 Co<Result<void>> changeVoter(Context& context, const Principal& principal, std::optional<std::string> clusterId,
-                             controller::ChangeVoterRequest request, int32_t timeoutMs) {
+                             quorum::ChangeVoterRequest request, int32_t timeoutMs) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
   const std::string here = context.image().clusterId().toString();
   if (clusterId && *clusterId != here)
@@ -102,7 +102,7 @@ Co<Result<void>> changeVoter(Context& context, const Principal& principal, std::
 
 Co<Result<void>> unregisterBroker(Context& context, const Principal& principal, NodeId broker) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
-  const auto done = co_await context.controllerFor(principal).ask(controller::UnregisterBrokerRequest{broker});
+  const auto done = co_await context.controllerFor(principal).ask(planner::UnregisterBrokerRequest{broker});
   auditClusterChange(context, principal, "UnregisterBroker", done.errorCode(), fmt::format("broker {}", broker));
   if (!done) co_return done.failure();
   co_return Result<void>();
@@ -120,7 +120,7 @@ Co<Result<void>> unregisterController(Context& context, const Principal& princip
   co_return done;
 }
 
-Co<Result<void>> updateFeatures(Context& context, const Principal& principal, controller::UpdateFeaturesRequest request,
+Co<Result<void>> updateFeatures(Context& context, const Principal& principal, planner::UpdateFeaturesRequest request,
                                 int32_t timeoutMs) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
   std::string detail = "levels:";
@@ -151,18 +151,17 @@ Co<Result<void>> updateFeatures(Context& context, const Principal& principal, co
   co_return updated;
 }
 
-Co<Result<void>> previewVoterChange(Context& context, const Principal& principal,
-                                    controller::ChangeVoterRequest request) {
+Co<Result<void>> previewVoterChange(Context& context, const Principal& principal, quorum::ChangeVoterRequest request) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
   if (auto checked = co_await checkVoterChange(context, request, 0); !checked) co_return checked;
   const auto quorum = co_await readQuorum(context, 0);
   if (!quorum) co_return quorum.failure();
-  co_return controller::predictLiveMajority(*quorum, request.id, request.isVoter);
+  co_return quorum::predictLiveMajority(*quorum, request.id, request.isVoter);
 }
 
 Co<Result<void>> previewUnregistration(Context& context, const Principal& principal, NodeId broker) {
-  auto previewed = co_await previewDecision(context, principal, &controller::Planner::unregisterBroker,
-                                            controller::UnregisterBrokerRequest{broker});
+  auto previewed = co_await previewDecision(context, principal, &planner::Planner::unregisterBroker,
+                                            planner::UnregisterBrokerRequest{broker});
   if (!previewed) co_return previewed.failure();
   co_return std::move(*previewed);
 }

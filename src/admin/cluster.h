@@ -9,20 +9,19 @@
 
 namespace mq::admin {
 
-Co<Result<controller::QuorumState>> describeQuorum(Context& context, const Principal& principal, int32_t timeoutMs = 0);
+Co<Result<quorum::QuorumState>> describeQuorum(Context& context, const Principal& principal, int32_t timeoutMs = 0);
 // Makes a member of the quorum a voter or an observer. As in Kafka, it is an error if the member is one already.
 // `clusterId`, if given, must be this cluster's.
 Co<Result<void>> changeVoter(Context& context, const Principal& principal, std::optional<std::string> clusterId,
-                             controller::ChangeVoterRequest request, int32_t timeoutMs = 0);
+                             quorum::ChangeVoterRequest request, int32_t timeoutMs = 0);
 Co<Result<void>> unregisterBroker(Context& context, const Principal& principal, NodeId broker);
 // Of a stopped controller-only node that is not a voter. Resolves when the node has left the quorum.
 Co<Result<void>> unregisterController(Context& context, const Principal& principal, NodeId node);
-Co<Result<void>> updateFeatures(Context& context, const Principal& principal, controller::UpdateFeaturesRequest request,
+Co<Result<void>> updateFeatures(Context& context, const Principal& principal, planner::UpdateFeaturesRequest request,
                                 int32_t timeoutMs = 0);
 
 // Each makes the checks of changeVoter() or unregisterBroker(), and changes nothing.
-Co<Result<void>> previewVoterChange(Context& context, const Principal& principal,
-                                    controller::ChangeVoterRequest request);
+Co<Result<void>> previewVoterChange(Context& context, const Principal& principal, quorum::ChangeVoterRequest request);
 Co<Result<void>> previewUnregistration(Context& context, const Principal& principal, NodeId broker);
 
 // What this node knows to be wrong with itself or the cluster.

@@ -4,9 +4,9 @@
 #include <set>
 
 #include "admin/lookup.h"
-#include "controller/dynamic_config.h"
 #include "coordinator/group_coordinator.h"
 #include "coordinator/transaction_coordinator.h"
+#include "planner/dynamic_config.h"
 #include "security/usage.h"
 
 namespace mq::admin {
@@ -51,7 +51,7 @@ Context::Context(Shard& shard, ContextOptions options, controller::MetadataFeed&
       authorizer_(security::AccessPolicy::of(settings().security), audit_),
       usage_(std::make_unique<security::UsageTable>(shard, registry, usageOptionsOf(*this))) {
   subscription_ = feed_.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
-    if (controller::changesConfigOf(node(), delta)) config_ = controller::configOf(node(), options_.config, *image);
+    if (planner::changesConfigOf(node(), delta)) config_ = planner::configOf(node(), options_.config, *image);
     authorizer_.setAcls(image->security().acls);
   });
 }
@@ -80,7 +80,7 @@ Co<Result<metadata::TopicRef>> Context::internalTopic(std::string_view name, int
                                                       std::string_view factorSetting, int32_t replicationFactor,
                                                       int32_t segmentBytes, std::string_view compression) {
   if (metadata::TopicRef topic = image().topic(name)) co_return topic;
-  controller::NewTopic topic{.name = std::string(name), .partitions = partitions};
+  planner::NewTopic topic{.name = std::string(name), .partitions = partitions};
   // An explicit factor waits for its brokers. Only a node without a cluster, which never gets any, lowers it.
   const bool isExplicit = config_.isSet(factorSetting), isAlone = settings().controllers.empty();
   topic.replicationFactor =
@@ -99,7 +99,7 @@ Co<Result<metadata::TopicRef>> Context::internalTopic(std::string_view name, int
     co_await (name == coordinator::kOffsetsTopic ? awaitLoad(*this, &Context::coordinatorOf)
                                                  : awaitLoad(*this, &Context::transactionsOf));
   if (metadata::TopicRef made = image().topic(name)) co_return made;  // by us or by another
-  Result<controller::CreatedTopic>& outcome = created.topics.front().result;
+  Result<planner::CreatedTopic>& outcome = created.topics.front().result;
   co_return failure(Error::coordinatorNotAvailable, "{} cannot be created: {}", name,
                     outcome ? "it was deleted at once" : outcome.failure().message);
 }

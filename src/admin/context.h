@@ -48,9 +48,7 @@ using security::Operation;
 using security::Principal;
 
 // A principal may have a name of 32 KiB.
-inline controller::Author authorOf(const Principal& principal) {
-  return {principal.name.substr(0, 500), principal.host};
-}
+inline planner::Author authorOf(const Principal& principal) { return {principal.name.substr(0, 500), principal.host}; }
 
 enum class GroupUse : bool { join, commit };  // a commit without membership
 
@@ -80,12 +78,12 @@ struct ContextOptions {
   std::function<kj::Promise<Result<void>>(Shard&, const std::string& group, GroupUse)> admitGroup = nullptr;
   storage::Disks* disks = nullptr;
   // broker::inspectKeptLogs(). Called on the given shard.
-  std::function<kj::Promise<std::vector<controller::KeptReport>>(Shard&, const TopicId&, bool spares)> inspectKept =
+  std::function<kj::Promise<std::vector<planner::KeptReport>>(Shard&, const TopicId&, bool spares)> inspectKept =
       nullptr;
   // The reports of the brokers that respond. Called on the given shard.
-  std::function<kj::Promise<std::vector<controller::SpaceReport>>(Shard&)> measureBrokers = nullptr;
+  std::function<kj::Promise<std::vector<balance::SpaceReport>>(Shard&)> measureBrokers = nullptr;
   // Keeps the event of a change that the metadata does not show (changes.h). Called on the given shard. May be null.
-  std::function<void(Shard&, controller::Event)> record = nullptr;
+  std::function<void(Shard&, planner::Event)> record = nullptr;
 };
 
 class Context {
@@ -118,7 +116,7 @@ class Context {
   auto measureBrokers() { return options_.measureBrokers(shard_); }
   security::AuditTrail& audit() { return audit_; }
   security::UsageTable& usage() { return *usage_; }
-  void record(controller::Event event) {
+  void record(planner::Event event) {
     if (options_.record) options_.record(shard_, std::move(event));
   }
   kj::Promise<std::vector<metrics::Condition>> conditions();

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "controller/elections.h"
+#include "elections/elections.h"
 #include "tier/restore/partition.h"
 #include "tier/tiering.h"
 
@@ -11,11 +11,11 @@ namespace {
 
 constexpr Duration kStoreCheckedWithin = 15s;  // the brokers spare their logs for a minute
 
-Co<void> addLostObjects(tier::StoreClient& store, const metadata::KeptTopic& kept, controller::RestorePlan& plan,
+Co<void> addLostObjects(tier::StoreClient& store, const metadata::KeptTopic& kept, planner::RestorePlan& plan,
                         std::set<int32_t>& unchecked) {
   tier::TopicListings listings(store);
   for (const int32_t index : std::set(unchecked)) {
-    controller::RestoredPartition& partition = plan.partitions[static_cast<size_t>(index)];
+    planner::RestoredPartition& partition = plan.partitions[static_cast<size_t>(index)];
     const std::string lost = co_await tier::describeLostObjects(store, listings, *kept.tierHeads.at(index),
                                                                 {partition.start, partition.localStart});
     partition.addMissing(lost);
@@ -24,10 +24,10 @@ Co<void> addLostObjects(tier::StoreClient& store, const metadata::KeptTopic& kep
 }
 
 // The controller sees only the brokers' logs.
-Co<void> checkTieredRecords(Context& context, metadata::KeptTopicRef kept, controller::RestorePlan& plan) {
+Co<void> checkTieredRecords(Context& context, metadata::KeptTopicRef kept, planner::RestorePlan& plan) {
   std::set<int32_t> unchecked;
   for (const auto& [index, head] : kept->tierHeads) {
-    const controller::RestoredPartition& partition = plan.partitions.at(static_cast<size_t>(index));
+    const planner::RestoredPartition& partition = plan.partitions.at(static_cast<size_t>(index));
     if (!head->isEmpty() && partition.start < partition.localStart) unchecked.insert(index);
   }
   if (tier::Tiering* tiering = context.tieringOf(context.shard().index()); tiering != nullptr && !unchecked.empty()) {
@@ -39,14 +39,14 @@ Co<void> checkTieredRecords(Context& context, metadata::KeptTopicRef kept, contr
 }
 
 // Not even a partial restore gives up the records of a broker that is only slow.
-Result<void> checkReported(const metadata::Image& image, const controller::RestoreKeptTopicRequest& request,
-                           const controller::RestorePlan& plan) {
+Result<void> checkReported(const metadata::Image& image, const planner::RestoreKeptTopicRequest& request,
+                           const planner::RestorePlan& plan) {
   const metadata::Topic& deleted = *image.keptTopic(request.id)->topic;
   for (size_t index = 0; index < plan.partitions.size(); ++index) {
     if (plan.partitions[index].missing.empty()) continue;
     for (const NodeId node : deleted.partitions[index]->replicas) {
-      if (controller::mayLead(image, node) != controller::MayLead::no &&
-          std::ranges::count(request.reports, node, &controller::KeptReport::broker) == 0)
+      if (elections::mayLead(image, node) != elections::MayLead::no &&
+          std::ranges::count(request.reports, node, &planner::KeptReport::broker) == 0)
         return failure(Error::replicaNotAvailable, "Broker {} runs, and has yet to report its copies of {}.", node,
                        deleted.name);
     }
@@ -61,28 +61,28 @@ void auditKeptTopic(Context& context, const Principal& principal, std::string_vi
 
 }  // namespace
 
-Co<Result<controller::RestorePlan>> restoreDeletedTopic(Context& context, const Principal& principal,
-                                                        TopicRestore restore) {
+Co<Result<planner::RestorePlan>> restoreDeletedTopic(Context& context, const Principal& principal,
+                                                     TopicRestore restore) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed)
     co_return allowed.failure();
-  controller::RestoreKeptTopicRequest request{restore.id, restore.name, restore.keepsAll, restore.acceptsLoss};
+  planner::RestoreKeptTopicRequest request{restore.id, restore.name, restore.keepsAll, restore.acceptsLoss};
   request.replaces = restore.replaces;
   // A name that is taken needs no look at the logs.
-  Result<controller::RestorePlan> plan = controller::planTopicRestore(context.image(), context.config(), request);
+  Result<planner::RestorePlan> plan = planner::planTopicRestore(context.image(), context.config(), request);
   if (!plan) co_return plan;
   if (restore.replaces) {
     if (auto allowed = context.authorize(principal, security::onTopic(Operation::delete_, plan->name)); !allowed)
       co_return allowed.failure();
   }
   request.reports = co_await context.inspectKept(restore.id, !restore.isDryRun);
-  plan = controller::planTopicRestore(context.image(), context.config(), request);
+  plan = planner::planTopicRestore(context.image(), context.config(), request);
   if (!plan) co_return plan;
   if (const Result<void> heard = checkReported(context.image(), request, *plan); !heard) co_return heard.failure();
   co_await checkTieredRecords(context, context.image().keptTopic(restore.id), *plan);
   if (const Result<void> approved = restore.approve ? restore.approve(*plan) : Result<void>(); !approved)
     co_return approved.failure();
   if (restore.isDryRun) co_return plan;
-  if (const Result<void> complete = controller::checkComplete(*plan); !complete && !restore.acceptsLoss)
+  if (const Result<void> complete = planner::checkComplete(*plan); !complete && !restore.acceptsLoss)
     co_return complete.failure();
   const auto answer = co_await context.controllerFor(principal).ask(std::move(request));
   if (plan->replaced) auditKeptTopic(context, principal, "DeleteTopics", plan->name, answer.errorCode());
@@ -97,8 +97,7 @@ Co<Result<void>> eraseDeletedTopics(Context& context, const Principal& principal
   std::vector<std::string> names;
   for (const TopicId& id : topics)
     if (const metadata::KeptTopicRef kept = context.image().keptTopic(id)) names.push_back(kept->topic->name);
-  const auto answer =
-      co_await context.controllerFor(principal).ask(controller::EraseKeptTopicsRequest{std::move(topics)});
+  const auto answer = co_await context.controllerFor(principal).ask(planner::EraseKeptTopicsRequest{std::move(topics)});
   for (const std::string& name : names) auditKeptTopic(context, principal, "EraseTopic", name, answer.errorCode());
   co_return answer ? Result<void>() : answer.failure();
 }

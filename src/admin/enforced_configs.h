@@ -8,7 +8,7 @@
 
 #include "admin/context.h"
 #include "config/topic_settings.h"
-#include "controller/safety_settings.h"
+#include "elections/safety_settings.h"
 
 namespace mq::admin {
 
@@ -38,7 +38,7 @@ inline void showSafetySettings(std::vector<config::Entry>& entries, const config
 }
 
 inline config::TopicSettings describedTopicDefaults(const Context& context) {
-  return controller::enforcedTopicDefaults(context.settings().topicDefaults, context.image());
+  return elections::enforcedTopicDefaults(context.settings().topicDefaults, context.image());
 }
 
 inline std::vector<config::Entry> enforcedTopicConfigs(const Context& context, const config::Overrides& overrides,

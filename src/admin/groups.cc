@@ -78,7 +78,7 @@ std::vector<std::string> unknownTopicsIn(const OffsetsQuery& query, const metada
 Co<bool> areStillUnknown(Context& context, std::vector<std::string> names) {
   constexpr int32_t kConfirmedWithinMs = 2000;
   controller::ControllerClient client = context.controller().within(kConfirmedWithinMs);
-  if (!co_await client.ask(controller::DescribeQuorumRequest())) co_return false;
+  if (!co_await client.ask(quorum::DescribeQuorumRequest())) co_return false;
   co_return std::ranges::none_of(names,
                                  [&](const std::string& name) { return context.image().topic(name) != nullptr; });
 }

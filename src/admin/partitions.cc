@@ -139,14 +139,14 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
             : timingOut(context, kReplicatedDeleteWithin,
                         atPartition<Offset>(context, found, deletions[i].partition, startIfReadable)));
   }
-  std::vector<controller::Change::Value> moved;
+  std::vector<planner::Change::Value> moved;
   std::optional<WallMs> keptSince;
   for (size_t i = 0; i < results.size() && !isDenied; ++i) {
     const Result<Offset> after = co_await startsAfter[i];
     if (after) {
       const Result<Offset> start = co_await starts[i];
-      controller::Change::Value value{.name = fmt::format("{}:{}", topic, deletions[i].partition),
-                                      .to = fmt::to_string(after->value())};
+      planner::Change::Value value{.name = fmt::format("{}:{}", topic, deletions[i].partition),
+                                   .to = fmt::to_string(after->value())};
       if (start) value.from = fmt::to_string(start->value());
       if (value.from != value.to) {
         moved.push_back(std::move(value));

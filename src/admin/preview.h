@@ -2,23 +2,23 @@
 // the current metadata, and the records that it plans are discarded.
 #pragma once
 #include "admin/context.h"
-#include "controller/planner.h"
+#include "planner/planner.h"
 
 namespace mq::admin {
 
 // The response that the request would get. Needs Alter on the cluster, and a quorum, as the request itself does.
 template <class Response, class Request>
 Co<Result<Response>> previewDecision(Context& context, const Principal& principal,
-                                     controller::Plan<Response> (controller::Planner::*decide)(controller::Now,
-                                                                                               const Request&) const,
+                                     planner::Plan<Response> (planner::Planner::*decide)(planner::Now, const Request&)
+                                         const,
                                      Request request) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed)
     co_return allowed.failure();
   // Reading the quorum brings this node's image up to date.
-  const auto quorum = co_await context.controller().ask(controller::DescribeQuorumRequest());
+  const auto quorum = co_await context.controller().ask(quorum::DescribeQuorumRequest());
   if (!quorum) co_return quorum.failure();
-  const controller::Planner planner({.node = context.node(), .config = context.startConfig()});
-  const controller::Now now{.image = context.image(), .random = context.shard().random()};
+  const planner::Planner planner({.node = context.node(), .config = context.startConfig()});
+  const planner::Now now{.image = context.image(), .random = context.shard().random()};
   co_return Result<Response>(std::in_place, (planner.*decide)(now, request).response);
 }
 

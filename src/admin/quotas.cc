@@ -83,7 +83,7 @@ Co<std::vector<Result<void>>> alterQuotas(Context& context, security::Principal 
   std::vector<Result<void>> outcomes(changes.size(), allowed);
   if (!allowed) co_return outcomes;
 
-  controller::AlterSecurityRequest request{.validateOnly = validateOnly};
+  planner::AlterSecurityRequest request{.validateOnly = validateOnly};
   std::set<metadata::QuotaEntity> named;
   for (size_t i = 0; i < changes.size(); ++i) {
     const auto entity = checkQuotaChange(changes[i]);
@@ -95,7 +95,7 @@ Co<std::vector<Result<void>>> alterQuotas(Context& context, security::Principal 
       for (const auto& [key, value] : changes[i].values) request.quotas.push_back({*entity, key, value});
     }
   }
-  Result<controller::AlterSecurityResponse> done;
+  Result<planner::AlterSecurityResponse> done;
   if (!request.quotas.empty()) done = co_await context.controllerFor(principal).alterSecurity(std::move(request));
 
   for (size_t i = 0; i < changes.size(); ++i) {

@@ -1,4 +1,4 @@
-// Plans of reassignments (controller/reassign_plan.h): what they cost, and their form as JSON,
+// Plans of reassignments (balance/reassign_plan.h): what they cost, and their form as JSON,
 // which is that of kafka-reassign-partitions:
 //
 //   {"version":1,"partitions":[
@@ -13,18 +13,18 @@
 #include <string_view>
 #include <vector>
 
+#include "balance/reassign_plan.h"
 #include "base/error.h"
 #include "base/types.h"
-#include "controller/reassign_plan.h"
 
 namespace mq::admin {
 
-using controller::Assignment;
-using controller::PlannedLoad;
-using controller::planReassignment;
-using controller::PlanWish;
-using controller::Racks;
-using controller::Replicas;
+using balance::Assignment;
+using balance::PlannedLoad;
+using balance::planReassignment;
+using balance::PlanWish;
+using balance::Racks;
+using balance::Replicas;
 using DirectoryPlan = std::map<int32_t, std::map<std::string, std::set<TopicPartition>>>;  // by broker and path
 
 // What becomes of the plan, for people.

@@ -8,8 +8,8 @@
 
 namespace mq::admin {
 
-Co<Result<controller::ElectLeadersResponse>> electLeaders(Context& context, const Principal& principal,
-                                                          controller::ElectLeadersRequest request, int32_t timeoutMs) {
+Co<Result<planner::ElectLeadersResponse>> electLeaders(Context& context, const Principal& principal,
+                                                       planner::ElectLeadersRequest request, int32_t timeoutMs) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed)
     co_return allowed.failure();
   const std::string_view kind = request.unclean ? "unclean" : "preferred";
@@ -21,7 +21,7 @@ Co<Result<controller::ElectLeadersResponse>> electLeaders(Context& context, cons
                               kind);
     co_return answered.failure();
   }
-  auto response = std::get<controller::ElectLeadersResponse>(std::move(answered->response));
+  auto response = std::get<planner::ElectLeadersResponse>(std::move(answered->response));
   for (const auto& [partition, result, loss] : response.partitions) {
     if (isPreview || result.errorCode() == Error::electionNotNeeded) continue;
     context.audit().changed(principal, "ElectLeaders", security::Resource::topic(partition.topic).toString(),
@@ -30,9 +30,9 @@ Co<Result<controller::ElectLeadersResponse>> electLeaders(Context& context, cons
   co_return response;
 }
 
-Co<Result<controller::AlterReassignmentsResponse>> alterReassignments(Context& context, const Principal& principal,
-                                                                      controller::AlterReassignmentsRequest request,
-                                                                      int32_t timeoutMs) {
+Co<Result<planner::AlterReassignmentsResponse>> alterReassignments(Context& context, const Principal& principal,
+                                                                   planner::AlterReassignmentsRequest request,
+                                                                   int32_t timeoutMs) {
   constexpr std::string_view kAction = "AlterPartitionReassignments";
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed)
     co_return allowed.failure();
@@ -44,7 +44,7 @@ Co<Result<controller::AlterReassignmentsResponse>> alterReassignments(Context& c
     context.audit().changed(principal, kAction, security::Resource::cluster().toString(), answered.errorCode());
     co_return answered.failure();
   }
-  auto response = std::get<controller::AlterReassignmentsResponse>(std::move(answered->response));
+  auto response = std::get<planner::AlterReassignmentsResponse>(std::move(answered->response));
   for (const auto& [partition, result] : response.partitions) {
     context.audit().changed(principal, kAction, security::Resource::topic(partition.topic).toString(),
                             result.errorCode(),

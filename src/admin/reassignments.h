@@ -8,12 +8,11 @@
 
 namespace mq::admin {
 
-Co<Result<controller::ElectLeadersResponse>> electLeaders(Context& context, const Principal& principal,
-                                                          controller::ElectLeadersRequest request,
-                                                          int32_t timeoutMs = 0);
-Co<Result<controller::AlterReassignmentsResponse>> alterReassignments(Context& context, const Principal& principal,
-                                                                      controller::AlterReassignmentsRequest request,
-                                                                      int32_t timeoutMs = 0);
+Co<Result<planner::ElectLeadersResponse>> electLeaders(Context& context, const Principal& principal,
+                                                       planner::ElectLeadersRequest request, int32_t timeoutMs = 0);
+Co<Result<planner::AlterReassignmentsResponse>> alterReassignments(Context& context, const Principal& principal,
+                                                                   planner::AlterReassignmentsRequest request,
+                                                                   int32_t timeoutMs = 0);
 
 struct Reassignment {
   TopicPartition partition;

@@ -11,12 +11,12 @@
 #include "config/group_settings.h"
 #include "config/own_settings.h"
 #include "config/security_names.h"
+#include "config/subscription_settings.h"
 #include "config/text.h"
-#include "controller/planner.h"
-#include "controller/topic_limits.h"
+#include "planner/planner.h"
+#include "planner/topic_limits.h"
 #include "plugin/names.h"
 #include "storage/disks.h"
-#include "telemetry/subscriptions.h"
 
 namespace mq::admin {
 namespace {
@@ -80,18 +80,18 @@ std::vector<config::Entry> loggerEntries(Context& context) {
 }
 
 std::vector<config::Entry> topicEntries(const Context& context, const metadata::Topic& topic) {
-  const controller::TopicShape shape = controller::shapeOf(context.image(), topic);
+  const planner::TopicShape shape = planner::shapeOf(context.image(), topic);
   std::vector<config::Entry> entries =
       enforcedTopicConfigs(context, shape.configs, static_cast<size_t>(shape.replicas));
-  if (!controller::hasLimits(context.image())) return entries;
-  const metadata::ConfigsRef given = context.image().configs(controller::boundsOf(topic.id));
-  const controller::TopicLimits limits(context.image(), describedTopicDefaults(context));
+  if (!planner::hasLimits(context.image())) return entries;
+  const metadata::ConfigsRef given = context.image().configs(planner::boundsOf(topic.id));
+  const planner::TopicLimits limits(context.image(), describedTopicDefaults(context));
   for (const auto& [name, bound] : limits.storedBounds(shape)) {
     const auto entry = std::ranges::find(entries, name, &config::Entry::name);
     if (entry == entries.end() || entry->synonyms.empty()) continue;
     // The first synonym is the topic's own value, and the second stands for what remains if that is removed.
     entry->synonyms.insert(entry->synonyms.begin() + 1,
-                           {controller::kLimitSynonym, bound, config::Source::dynamicDefaultBroker, ""});
+                           {planner::kLimitSynonym, bound, config::Source::dynamicDefaultBroker, ""});
     if (!given->contains(name) || given->at(name) != bound) continue;
     entry->synonyms.erase(entry->synonyms.begin());
     entry->source = config::Source::dynamicDefaultBroker;
@@ -110,7 +110,7 @@ Result<std::vector<config::Entry>> entriesOf(Context& context, const ConfigResou
   const metadata::Image& image = context.image();
   switch (resource.type) {
     case ConfigType::topic: {
-      if (auto legal = controller::checkTopicName(resource.name); !legal) return legal.failure();
+      if (auto legal = planner::checkTopicName(resource.name); !legal) return legal.failure();
       const metadata::TopicRef topic = image.topic(resource.name);
       if (topic == nullptr)
         return failure(Error::unknownTopicOrPartition, "topic \"{}\" does not exist", resource.name);
@@ -124,7 +124,7 @@ Result<std::vector<config::Entry>> entriesOf(Context& context, const ConfigResou
       return resource.name.empty() ? clusterDefaults(context) : enforcedBrokerConfigs(context);
     case ConfigType::clientMetrics:
       if (resource.name.empty()) return failure(Error::invalidRequest, "a subscription to client metrics needs a name");
-      return telemetry::describeSubscription(*image.configs(resource));
+      return config::describeSubscription(*image.configs(resource));
     case ConfigType::group:
       if (resource.name.empty()) return failure(Error::invalidRequest, "a group resource needs a group ID as its name");
       return config::describeGroup(context.config(), *image.configs(resource));
@@ -135,7 +135,7 @@ Result<std::vector<config::Entry>> entriesOf(Context& context, const ConfigResou
   }
 }
 
-Result<void> alterRootLogger(Context& context, const controller::AlterConfigsRequest::Resource& resource,
+Result<void> alterRootLogger(Context& context, const planner::AlterConfigsRequest::Resource& resource,
                              bool validateOnly) {
   if (auto named = checkLoggerResource(context, resource.resource.name); !named) return named;
   std::optional<LogLevel> level;
@@ -160,8 +160,7 @@ Result<void> alterRootLogger(Context& context, const controller::AlterConfigsReq
 }
 
 kj::Promise<Result<void>> tryChangedKeyStores(Context& context, const Principal& principal,
-                                              const controller::AlterConfigsRequest::Resource& asked,
-                                              bool replacesAll) {
+                                              const planner::AlterConfigsRequest::Resource& asked, bool replacesAll) {
   if (asked.resource.type != ConfigType::broker || !context.keyStoreTrial()) return Result<void>();
   metadata::Configs present = *context.image().configs(asked.resource);
   metadata::Configs next = replacesAll ? metadata::Configs() : present;
@@ -181,7 +180,7 @@ Result<void> checkDeadLetterTopic(Context& context, const Principal& principal, 
   if (change.name != config::kDeadLetterTopicSetting || change.op != config::AlterOp::set || !change.value) return {};
   const std::string_view topic = trimBlanks(*change.value);
   if (topic.empty()) return {};
-  if (auto legal = controller::checkTopicName(topic); !legal)
+  if (auto legal = planner::checkTopicName(topic); !legal)
     return failure(Error::invalidConfig, "{}: {}", change.name, legal.failure().message);
   return context.authorize(principal, security::onTopic(Operation::write, topic));
 }
@@ -202,14 +201,14 @@ Result<void> checkCordonedPaths(const Context& context, const config::Alteration
 }
 
 // For the audit trail. Values are left out, because a client may send a secret under any name.
-std::string changedNames(const controller::AlterConfigsRequest::Resource& resource) {
+std::string changedNames(const planner::AlterConfigsRequest::Resource& resource) {
   const char* owner = resource.resource.type == ConfigType::clientMetrics ? "subscription" : "broker";
   std::string text =
       guardOf(resource.resource).type == security::ResourceType::cluster && !resource.resource.name.empty()
           ? fmt::format("{} {}:", owner, resource.resource.name)
           : "settings:";
   if (resource.resource.type == ConfigType::limit)
-    text = fmt::format("limit {}:", controller::limitName(resource.resource.name));
+    text = fmt::format("limit {}:", planner::limitName(resource.resource.name));
   for (const config::Alteration& change : resource.changes) text += ' ' + change.name;
   return text;
 }
@@ -251,8 +250,8 @@ Result<void> checkPolicyIsLoaded(Context& context, std::string_view setting, con
                  context.node(), quoteShort(name), fmt::join(known, ", "));
 }
 
-Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Principal& principal,
-                                                  controller::AlterConfigsRequest request) {
+Co<planner::AlterConfigsResponse> alterConfigs(Context& context, const Principal& principal,
+                                               planner::AlterConfigsRequest request) {
   const bool validateOnly = request.validateOnly;
   std::map<ConfigResource, std::string> details;
   auto audit = [&](const ConfigResource& resource, Error outcome) {
@@ -261,8 +260,8 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
   };
 
   // Denials and log levels are decided on this node; the rest is metadata.
-  std::vector<controller::AlterConfigsResponse::Resource> decided;
-  std::erase_if(request.resources, [&](const controller::AlterConfigsRequest::Resource& one) {
+  std::vector<planner::AlterConfigsResponse::Resource> decided;
+  std::erase_if(request.resources, [&](const planner::AlterConfigsRequest::Resource& one) {
     Result<void> result = context.authorize(principal, {Operation::alterConfigs, guardOf(one.resource)});
     if (result && one.resource == ConfigResource{ConfigType::topic, ""})
       result = Failure(Error::invalidRequest, "the topic name is empty; the defaults of topics are broker settings");
@@ -289,7 +288,7 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
   PolicyTrial trial(context);
   std::map<ConfigResource, std::vector<config::Alteration>> replacements;  // of topics
   auto untried = std::exchange(request.resources, {});
-  for (controller::AlterConfigsRequest::Resource& one : untried) {
+  for (planner::AlterConfigsRequest::Resource& one : untried) {
     Result<void> tried = co_await tryChangedKeyStores(context, principal, one, request.replaceAll);
     if (tried && one.resource.type == ConfigType::topic) {
       std::vector<config::Alteration> sets = one.changes;
@@ -306,7 +305,7 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
     }
   }
 
-  controller::AlterConfigsResponse response;
+  planner::AlterConfigsResponse response;
   if (!request.resources.empty()) response = co_await context.controllerFor(principal).alterConfigs(std::move(request));
   for (const auto& altered : response.resources) {
     audit(altered.resource, altered.result.errorCode());

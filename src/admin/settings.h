@@ -19,8 +19,8 @@ inline constexpr size_t kConfigTextBytesMax = 32767;
 // empty for the defaults of all brokers.
 Result<std::vector<config::Entry>> describeConfigs(Context& context, const Principal& principal,
                                                    const metadata::ConfigResource& resource);
-Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Principal& principal,
-                                                  controller::AlterConfigsRequest request);
+Co<planner::AlterConfigsResponse> alterConfigs(Context& context, const Principal& principal,
+                                               planner::AlterConfigsRequest request);
 // Refuses a retention.policy that no plugin of this node has. The controller cannot, since it may have no plugins.
 Result<void> checkPolicyIsLoaded(Context& context, std::string_view setting, const std::optional<std::string>& value);
 // The resources of these types that have or can have settings. Needs DescribeConfigs on the cluster.

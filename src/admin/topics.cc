@@ -16,14 +16,14 @@ Result<void> admitPartitions(const Admission& admit, std::string_view topic, int
   return admit(topic, static_cast<int32_t>(std::min<int64_t>(partitions, INT32_MAX)));
 }
 
-Result<void> checkTopicCreation(Context& context, const Principal& principal, const controller::NewTopic& topic,
+Result<void> checkTopicCreation(Context& context, const Principal& principal, const planner::NewTopic& topic,
                                 const Admission& admit) {
   if (!context.allows(principal, security::onCluster(Operation::create))) {
     if (auto allowed = context.authorize(principal, security::onTopic(Operation::create, topic.name)); !allowed)
       return allowed;
   }
   if (context.image().topic(topic.name) != nullptr) return {};  // the controller refuses it
-  for (const controller::ConfigEntry& entry : topic.configs)
+  for (const planner::ConfigEntry& entry : topic.configs)
     if (auto loaded = checkPolicyIsLoaded(context, entry.name, entry.value); !loaded) return loaded;
   if (!topic.assignments.empty()) return admitPartitions(admit, topic.name, std::ssize(topic.assignments));
   return admitPartitions(admit, topic.name,
@@ -31,11 +31,11 @@ Result<void> checkTopicCreation(Context& context, const Principal& principal, co
 }
 
 // The result says whether the topic goes to the controller. Its name and id show only what the principal may see.
-controller::DeleteTopicsResponse::Topic checkTopicDeletion(Context& context, const Principal& principal,
-                                                           const controller::TopicSelector& selector,
-                                                           const Admission& admit) {
+planner::DeleteTopicsResponse::Topic checkTopicDeletion(Context& context, const Principal& principal,
+                                                        const planner::TopicSelector& selector,
+                                                        const Admission& admit) {
   const bool isById = !selector.id.isZero();
-  controller::DeleteTopicsResponse::Topic checked{.id = selector.id};
+  planner::DeleteTopicsResponse::Topic checked{.id = selector.id};
   if (!isById) checked.name = selector.name;
   if (!context.settings().deleteTopics) {
     checked.result = failure(Error::topicDeletionDisabled, "topics cannot be deleted: delete.topic.enable is false");
@@ -58,7 +58,7 @@ controller::DeleteTopicsResponse::Topic checkTopicDeletion(Context& context, con
   return checked;
 }
 
-Result<void> checkNewPartitions(Context& context, const Principal& principal, const controller::NewPartitions& wanted,
+Result<void> checkNewPartitions(Context& context, const Principal& principal, const planner::NewPartitions& wanted,
                                 const Admission& admit) {
   if (auto allowed = context.authorize(principal, security::onTopic(Operation::alter, wanted.topic)); !allowed)
     return allowed;
@@ -74,14 +74,14 @@ Result<void> checkNewPartitions(Context& context, const Principal& principal, co
 
 }  // namespace
 
-Co<controller::CreateTopicsResponse> createTopics(Context& context, const Principal& principal,
-                                                  controller::CreateTopicsRequest request, TopicChangeOptions options) {
+Co<planner::CreateTopicsResponse> createTopics(Context& context, const Principal& principal,
+                                               planner::CreateTopicsRequest request, TopicChangeOptions options) {
   const bool validateOnly = request.validateOnly;
   if (validateOnly) options.admit = nullptr;
-  controller::CreateTopicsResponse response;
+  planner::CreateTopicsResponse response;
   PolicyTrial trial(context);
-  std::vector<controller::NewTopic> topics = std::exchange(request.topics, {});
-  for (controller::NewTopic& topic : topics) {
+  std::vector<planner::NewTopic> topics = std::exchange(request.topics, {});
+  for (planner::NewTopic& topic : topics) {
     takeBrokerDefaults(context.config(), context.image(), topic);
     Result<void> checked = checkTopicCreation(context, principal, topic, options.admit);
     if (checked && !topic.configs.empty()) checked = co_await trial.check(topic.name, topic.configs);
@@ -111,9 +111,9 @@ Co<controller::CreateTopicsResponse> createTopics(Context& context, const Princi
 Co<std::map<std::string, Failure>> autoCreateTopics(Context& context, const Principal& principal,
                                                     std::vector<std::string> names, Admission admit) {
   std::map<std::string, Failure> failures;
-  controller::CreateTopicsRequest request;
+  planner::CreateTopicsRequest request;
   for (const std::string& name : names) {
-    controller::NewTopic topic{.name = name};
+    planner::NewTopic topic{.name = name};
     takeBrokerDefaults(context.config(), context.image(), topic);
     if (const Result<void> checked = checkTopicCreation(context, principal, topic, admit))
       request.topics.push_back(std::move(topic));
@@ -133,10 +133,10 @@ Co<std::map<std::string, Failure>> autoCreateTopics(Context& context, const Prin
   co_return failures;
 }
 
-Co<controller::DeleteTopicsResponse> deleteTopics(Context& context, const Principal& principal,
-                                                  controller::DeleteTopicsRequest request, TopicChangeOptions options) {
-  controller::DeleteTopicsResponse response;
-  std::erase_if(request.topics, [&](const controller::TopicSelector& selector) {
+Co<planner::DeleteTopicsResponse> deleteTopics(Context& context, const Principal& principal,
+                                               planner::DeleteTopicsRequest request, TopicChangeOptions options) {
+  planner::DeleteTopicsResponse response;
+  std::erase_if(request.topics, [&](const planner::TopicSelector& selector) {
     auto checked = checkTopicDeletion(context, principal, selector, options.admit);
     if (checked.result) return false;
     response.topics.push_back(std::move(checked));
@@ -161,14 +161,14 @@ Result<void> previewTopicDeletion(Context& context, const Principal& principal, 
   return checked;
 }
 
-Co<controller::CreatePartitionsResponse> createPartitions(Context& context, const Principal& principal,
-                                                          controller::CreatePartitionsRequest request,
-                                                          TopicChangeOptions options) {
+Co<planner::CreatePartitionsResponse> createPartitions(Context& context, const Principal& principal,
+                                                       planner::CreatePartitionsRequest request,
+                                                       TopicChangeOptions options) {
   const bool validateOnly = request.validateOnly;
   if (validateOnly) options.admit = nullptr;
-  controller::CreatePartitionsResponse response;
+  planner::CreatePartitionsResponse response;
   std::map<std::string, int32_t> counts;
-  std::erase_if(request.topics, [&](const controller::NewPartitions& wanted) {
+  std::erase_if(request.topics, [&](const planner::NewPartitions& wanted) {
     counts[wanted.topic] = wanted.count;
     const Result<void> checked = checkNewPartitions(context, principal, wanted, options.admit);
     if (!checked) response.topics.push_back({wanted.topic, checked});

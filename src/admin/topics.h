@@ -19,22 +19,20 @@ struct TopicChangeOptions {
 };
 
 // Needs Create on the topic or on the cluster.
-Co<controller::CreateTopicsResponse> createTopics(Context& context, const Principal& principal,
-                                                  controller::CreateTopicsRequest request,
-                                                  TopicChangeOptions options = {});
+Co<planner::CreateTopicsResponse> createTopics(Context& context, const Principal& principal,
+                                               planner::CreateTopicsRequest request, TopicChangeOptions options = {});
 // Creates topics with the default settings, for auto.create.topics.enable. Needs the same. Returns the failures.
 Co<std::map<std::string, Failure>> autoCreateTopics(Context& context, const Principal& principal,
                                                     std::vector<std::string> names, Admission admit = nullptr);
 // Needs Describe and Delete on the topic, or Delete on the cluster.
-Co<controller::DeleteTopicsResponse> deleteTopics(Context& context, const Principal& principal,
-                                                  controller::DeleteTopicsRequest request,
-                                                  TopicChangeOptions options = {});
+Co<planner::DeleteTopicsResponse> deleteTopics(Context& context, const Principal& principal,
+                                               planner::DeleteTopicsRequest request, TopicChangeOptions options = {});
 // Whether deleteTopics() would delete the topic. Changes nothing.
 Result<void> previewTopicDeletion(Context& context, const Principal& principal, std::string topic);
 // Needs Alter on the topic.
-Co<controller::CreatePartitionsResponse> createPartitions(Context& context, const Principal& principal,
-                                                          controller::CreatePartitionsRequest request,
-                                                          TopicChangeOptions options = {});
+Co<planner::CreatePartitionsResponse> createPartitions(Context& context, const Principal& principal,
+                                                       planner::CreatePartitionsRequest request,
+                                                       TopicChangeOptions options = {});
 // The topics that the principal may describe, by name. The pointers are valid until the caller's next co_await.
 std::vector<const metadata::Topic*> listTopics(Context& context, const Principal& principal);
 

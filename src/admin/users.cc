@@ -56,8 +56,8 @@ std::map<int8_t, int32_t> iterationsOfUser(Context& context, std::string_view na
 // The changes are valid, and take effect together.
 Co<Result<void>> storeUserChanges(Context& context, const Principal& principal, const std::vector<UserChange>& changes,
                                   bool validateOnly) {
-  controller::AlterSecurityRequest request{.loginSecret = security::secretBytes(security::kLoginSecretBytes),
-                                           .validateOnly = validateOnly};
+  planner::AlterSecurityRequest request{.loginSecret = security::secretBytes(security::kLoginSecretBytes),
+                                        .validateOnly = validateOnly};
   for (const UserChange& change : changes) {
     request.users.push_back({change.name, change.mechanism});
     if (!change.password) continue;

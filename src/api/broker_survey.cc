@@ -6,11 +6,11 @@
 #include "api/cluster_access.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "balance/placement.h"
 #include "config/http_api.h"
 #include "config/names.h"
-#include "controller/elections.h"
-#include "controller/outage.h"
-#include "controller/placement.h"
+#include "elections/elections.h"
+#include "elections/outage.h"
 #include "runtime/socket.h"
 
 namespace mq::api {
@@ -181,11 +181,11 @@ admin::NodeFacts registeredFacts(Call& call, const metadata::Broker& broker) {
   // The peer address is the one that the survey uses.
   facts.address = isAllowedOnCluster(call, admin::Operation::describe) ? broker.peer.toString() : "its peer port";
   const bool seesSettings = isAllowedOnCluster(call, admin::Operation::describeConfigs);
-  facts.isDrained = seesSettings && controller::isDrained(image, broker.id);
-  facts.isCordoned = seesSettings && controller::isCordoned(image, broker);
+  facts.isDrained = seesSettings && elections::isDrained(image, broker.id);
+  facts.isCordoned = seesSettings && balance::isCordoned(image, broker);
   facts.rack = broker.rack;
   facts.isShutDown = broker.stopping;
-  facts.isSilent = controller::outageOf(broker) == controller::Outage::silent;
+  facts.isSilent = elections::outageOf(broker) == elections::Outage::silent;
   if (broker.fenced && broker.id != call.context.node())
     facts.unreachable = broker.whyFenced.empty() ? "it has not sent a heartbeat yet" : broker.whyFenced;
   return facts;

@@ -27,7 +27,7 @@ Co<void> addQuorumFacts(Call& call, admin::Facts& facts) {
   quorum.answered = call.context.shard().wallNow().value();
   quorum.leader = state->leader.value();
   quorum.highWatermark = state->highWatermark;
-  for (const controller::QuorumState::Replica& voter : state->voters) {
+  for (const quorum::QuorumState::Replica& voter : state->voters) {
     quorum.voters.push_back({voter.id.value(), voter.logEnd, voter.lastFetch.value()});
     if (voter.id == state->leader) quorum.leaderNow = voter.lastFetch.value();
   }

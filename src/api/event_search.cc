@@ -111,7 +111,7 @@ Co<std::set<std::string>> findGroupsWithLostOffsets(Call& call, metadata::KeptTo
   const std::string id = kept->topic->id.toString(), deleted = fmt::to_string(kept->deleted.value());
   std::set<std::string> groups;
   for (const Event& event : found.events)
-    for (const controller::Change& change : event.changes)
+    for (const planner::Change& change : event.changes)
       if (change.values.size() == 1 && change.values[0].name == id && change.values[0].from == deleted &&
           change.subject.starts_with(kGroupPrefix))
         groups.insert(change.subject.substr(kGroupPrefix.size()));

@@ -46,7 +46,7 @@ Co<std::vector<Event>> findDeletions(Call& call, EventQuery query, std::set<Node
 
 bool isDeletionOf(const Event& deletion, const TopicId& topic) {
   const auto namesTopic = [id = topic.toString()](const monitor::Change::Value& value) {
-    return value.name == controller::kKeptIdValue && value.from == id;
+    return value.name == planner::kKeptIdValue && value.from == id;
   };
   return std::ranges::any_of(deletion.changes, [&](const monitor::Change& change) {
     return !change.isSetting && std::ranges::any_of(change.values, namesTopic);

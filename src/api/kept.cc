@@ -5,8 +5,8 @@
 
 #include "base/saturating.h"
 #include "base/wording.h"
-#include "controller/changes.h"
-#include "controller/keeping.h"
+#include "planner/changes.h"
+#include "planner/keeping.h"
 
 namespace mq::api {
 namespace {
@@ -24,7 +24,7 @@ Kept keptOfTopic(const metadata::KeptTopic& kept, int64_t windowMs) {
 }  // namespace
 
 std::string Kept::restoreCommand() const {
-  return isTopic ? controller::topicRestoreCommand(name, id) : controller::recordsRestoreCommand(name, first);
+  return isTopic ? planner::topicRestoreCommand(name, id) : planner::recordsRestoreCommand(name, first);
 }
 
 std::optional<Kept> keptRecordsOf(const metadata::Image& image, const metadata::Topic& topic, int64_t windowMs) {
@@ -77,15 +77,15 @@ std::string olderNamesakesText(const std::vector<Kept>& namesakes) {
 admin::RestoreWindow restoreWindowOf(const admin::Context& context, const metadata::Topic* topic) {
   const metadata::Topic unnamed;
   const metadata::Topic& asked = topic != nullptr ? *topic : unnamed;
-  switch (controller::whyNotKept(context.image(), context.settings(), asked)) {
-    case controller::NotKept::no: break;
-    case controller::NotKept::level: return {.whyNone = "cluster.version is below 6"};
-    case controller::NotKept::window: return {.whyNone = "log.restore.window.ms is 0"};
-    case controller::NotKept::internal: return {.whyNone = asked.name + " is internal"};
-    case controller::NotKept::excluded: return {.whyNone = "log.restore.exclude names " + asked.name};
-    case controller::NotKept::copy: return {.whyNone = asked.name + " is the copy of a link"};
+  switch (planner::whyNotKept(context.image(), context.settings(), asked)) {
+    case planner::NotKept::no: break;
+    case planner::NotKept::level: return {.whyNone = "cluster.version is below 6"};
+    case planner::NotKept::window: return {.whyNone = "log.restore.window.ms is 0"};
+    case planner::NotKept::internal: return {.whyNone = asked.name + " is internal"};
+    case planner::NotKept::excluded: return {.whyNone = "log.restore.exclude names " + asked.name};
+    case planner::NotKept::copy: return {.whyNone = asked.name + " is the copy of a link"};
   }
-  metadata::Retention retention = controller::retentionOf(
+  metadata::Retention retention = planner::retentionOf(
       config::resolveTopic(context.settings().topicDefaults, *context.image().topicConfigs(asked.name)));
   if (const metadata::FormerRetention* former = context.image().formerRetention(asked.id))
     retention = longerOf(retention, former->limits);

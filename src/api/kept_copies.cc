@@ -7,7 +7,7 @@
 #include "api/routes/tables.h"
 #include "api/typed_json.h"
 #include "base/wording.h"
-#include "controller/elections.h"
+#include "elections/elections.h"
 #include "storage/disks.h"
 
 namespace mq::api {
@@ -70,7 +70,7 @@ class CopySurvey {
         return copy != nullptr ? copy->bytes > 0 && (path_.empty() || copy->path == path_) : !byBroker_.contains(node);
       };
       const auto stays = [&](NodeId node) {
-        const bool isDecommissioned = controller::isDrained(image, node) && image.replicaCount(node) == 0;
+        const bool isDecommissioned = elections::isDrained(image, node) && image.replicaCount(node) == 0;
         return !leaving_.contains(node) && !isDecommissioned && find(node, id) != nullptr &&
                !find(node, id)->isCordoned;
       };

@@ -146,7 +146,7 @@ constexpr Route kKeptSurveyRoutes[] = {{.name = kKeptBytesRoute, .handle = answe
 }  // namespace
 
 Co<Result<void>> readCurrentMetadata(Call& call) {
-  const auto quorum = co_await call.context.controller().ask(controller::DescribeQuorumRequest());
+  const auto quorum = co_await call.context.controller().ask(quorum::DescribeQuorumRequest());
   if (!quorum) co_return quorum.failure();
   co_return Result<void>();
 }

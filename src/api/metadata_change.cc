@@ -30,7 +30,7 @@ Co<void> whenBrokersCaughtUp(Call& call) {
 
 Co<Result<void>> changeSettings(Call& call, metadata::ConfigResource resource,
                                 std::vector<config::Alteration> changes) {
-  controller::AlterConfigsRequest request{.validateOnly = call.isDryRun()};
+  planner::AlterConfigsRequest request{.validateOnly = call.isDryRun()};
   request.resources.push_back({std::move(resource), std::move(changes)});
   const auto response = co_await admin::alterConfigs(call.context, call.principal, std::move(request));
   Result<void> changed = response.resources.at(0).result;

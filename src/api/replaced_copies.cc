@@ -9,7 +9,7 @@
 #include "api/kept_survey.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
-#include "controller/keeping.h"
+#include "planner/keeping.h"
 #include "record/batch.h"
 #include "replica/partitions.h"
 #include "storage/directory_files.h"
@@ -60,7 +60,7 @@ bool hasExpired(admin::Context& context, const TopicId& id, WallMs newest) {
   if (!topic || context.settings().cleanupPaused || context.image().formerRetention(id) != nullptr) return false;
   const config::TopicSettings settings =
       config::resolveTopic(context.settings().topicDefaults, *context.image().topicConfigs(topic->name));
-  const int64_t limitMs = controller::retentionOf(settings).ms;
+  const int64_t limitMs = planner::retentionOf(settings).ms;
   return limitMs >= 0 && settings.retentionPolicy.empty() && newest < context.shard().wallNow() - limitMs;
 }
 

@@ -8,8 +8,8 @@
 #include "api/cluster_access.h"
 #include "api/metadata_change.h"
 #include "api/topic_lookup.h"
-#include "controller/elections.h"
-#include "controller/placement.h"
+#include "balance/placement.h"
+#include "elections/elections.h"
 #include "metadata/image.h"
 
 namespace mq::api {
@@ -24,7 +24,7 @@ admin::Replicas brokerNumbers(const std::vector<NodeId>& nodes) {
 }
 
 // A reassignment can end just before its cancellation, which must not stop the other cancellations.
-Result<size_t> countAccepted(const Result<controller::AlterReassignmentsResponse>& response, std::string_view outcome) {
+Result<size_t> countAccepted(const Result<planner::AlterReassignmentsResponse>& response, std::string_view outcome) {
   if (!response) return response.failure();
   size_t accepted = 0;
   for (const auto& [name, result] : response->partitions) {
@@ -43,9 +43,9 @@ admin::ClusterLayout layoutOf(const metadata::Image& image, const std::vector<me
   admin::ClusterLayout layout;
   for (const auto& [id, broker] : image.brokers()) {
     layout.brokers[id.value()] = {.isOnline = !broker->fenced,
-                                  .isDrained = controller::isDrained(image, id),
+                                  .isDrained = elections::isDrained(image, id),
                                   .rack = broker->rack,
-                                  .isCordoned = controller::isCordoned(image, *broker)};
+                                  .isCordoned = balance::isCordoned(image, *broker)};
     if (broker->mayHold()) layout.alive.emplace(id.value(), broker->rack);
   }
   for (const metadata::TopicRef& topic : topics) {
@@ -92,22 +92,22 @@ std::vector<metadata::TopicRef> allTopics(const metadata::Image& image) {
   return topics;
 }
 
-Co<Result<controller::QuorumState>> prepareMoves(Call& call) {
+Co<Result<quorum::QuorumState>> prepareMoves(Call& call) {
   if (auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
   co_return co_await admin::describeQuorum(call.context, call.principal);
 }
 
 Co<Result<size_t>> startMoves(Call& call, const admin::Assignment& changes, metadata::ConfigResource resource,
                               std::vector<config::Alteration> settings) {
-  std::vector<controller::AlterReassignmentsRequest> requests;
+  std::vector<planner::AlterReassignmentsRequest> requests;
   for (const auto& [name, replicas] : changes) {
     if (requests.empty() || requests.back().partitions.size() == kMovesPerEntry) requests.emplace_back();
     requests.back().partitions.push_back({name, std::nullopt});
     if (!replicas.empty()) requests.back().partitions.back().replicas.emplace(replicas.begin(), replicas.end());
   }
   for (const auto& request : requests) {
-    const auto response = co_await admin::previewDecision(call.context, call.principal,
-                                                          &controller::Planner::alterReassignments, request);
+    const auto response =
+        co_await admin::previewDecision(call.context, call.principal, &planner::Planner::alterReassignments, request);
     if (auto accepted = countAccepted(response, "Nothing was changed."); !accepted) co_return accepted;
   }
   if (!settings.empty()) {

@@ -5,8 +5,9 @@
 #include "admin/context.h"
 #include "admin/plans/moves.h"
 #include "api/route.h"
+#include "balance/requests.h"
 #include "controller/balancer.h"
-#include "controller/requests.h"
+#include "quorum/requests.h"
 
 namespace mq::api {
 
@@ -15,13 +16,13 @@ std::vector<metadata::TopicRef> allTopics(const metadata::Image& image);
 Json summaryOf(const admin::ClusterLayout& layout, const admin::Assignment& changes);  // of kMoveSummaryFields
 
 // Checks Alter on the cluster and reads the quorum, which brings this broker's metadata up to date.
-Co<Result<controller::QuorumState>> prepareMoves(Call& call);
+Co<Result<quorum::QuorumState>> prepareMoves(Call& call);
 
 // Calls `decide` with the layout of `topics`. A search for replicas can take seconds, so it needs the background pool.
 // It also needs the sizes of measureBrokers().
 template <class Decide>
 auto decideOnLayout(Call& call, Pool pool, std::vector<metadata::TopicRef> topics, Decide decide,
-                    std::vector<controller::SpaceReport> reports = {}) {
+                    std::vector<balance::SpaceReport> reports = {}) {
   return call.context.shard().run(
       pool, [image = call.context.feed().image(), topics = std::move(topics), reports = std::move(reports),
              percent = call.context.settings().balanceDiskPercent, decide = std::move(decide)] {

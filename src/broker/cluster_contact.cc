@@ -21,7 +21,7 @@ bool hasFollower(replica::Partitions& partitions, const metadata::Image& image, 
 
 }  // namespace
 
-void ClusterContact::follow(const controller::BrokerState& state, Duration quorumSilence) {
+void ClusterContact::follow(const elections::BrokerState& state, Duration quorumSilence) {
   using enum kafka::ServerState::Metadata;
   judgeContact(quorumSilence);
   node_.isRelieved = state.isStalled;

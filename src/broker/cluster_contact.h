@@ -1,7 +1,7 @@
 // ClusterContact: sends clients to other brokers while this one is stalled or cut off from its cluster. On shard 0.
 #pragma once
 #include "broker/node_parts.h"
-#include "controller/requests.h"
+#include "elections/broker_reports.h"
 #include "kafka/serving.h"
 #include "runtime/tasks.h"
 
@@ -12,7 +12,7 @@ class ClusterContact {
   explicit ClusterContact(NodeParts& node) : node_(node) {}
 
   // After each heartbeat, with the last state that the controller has told.
-  void follow(const controller::BrokerState& state, Duration quorumSilence);
+  void follow(const elections::BrokerState& state, Duration quorumSilence);
   void stop() { tasks_.cancelAll(); }
 
  private:

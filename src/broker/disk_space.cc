@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "admin/plans/disk_moves.h"
-#include "controller/dynamic_config.h"
+#include "planner/dynamic_config.h"
 #include "replica/partitions.h"
 
 namespace mq::broker {
@@ -85,7 +85,7 @@ Co<Result<std::vector<int64_t>>> localLogSizes(NodeParts& node, std::vector<repl
   co_return sizes;
 }
 
-Co<Result<controller::SpaceReport>> measureSpace(NodeParts& node) {
+Co<Result<balance::SpaceReport>> measureSpace(NodeParts& node) {
   const Failure notServing = failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node.id);
   if (node.phase != Phase::serving) co_return notServing;
   const std::vector<storage::ReplicaOnDisk> replicas = co_await node.disks->replicas();
@@ -97,8 +97,8 @@ Co<Result<controller::SpaceReport>> measureSpace(NodeParts& node) {
   }
   if (node.phase != Phase::serving) co_return notServing;
   const int32_t keptUpTo =
-      controller::configOf(node.id, node.options.config, *node.controller->image()).settings().restoreDiskPercent;
-  controller::SpaceReport report{.broker = node.id};
+      planner::configOf(node.id, node.options.config, *node.controller->image()).settings().restoreDiskPercent;
+  balance::SpaceReport report{.broker = node.id};
   struct FileSystemRoom {
     int64_t free = 0, kept = 0, spare = 0;
   };
@@ -113,7 +113,7 @@ Co<Result<controller::SpaceReport>> measureSpace(NodeParts& node) {
     const auto available = static_cast<int64_t>(std::min<uint64_t>(disk.usage.availableBytes, INT64_MAX >> 8));
     room.free = available - static_cast<int64_t>(disk.floorBytes);
     // A full disk takes writes again only a little above its floor.
-    if (disk.shortage != storage::DiskShortage::none) room.free = std::min<int64_t>(room.free, 0);
+    if (disk.shortage != DiskShortage::none) room.free = std::min<int64_t>(room.free, 0);
     room.kept += static_cast<int64_t>(disk.keptBytes + hidden[disk.index]);
     room.spare = available - static_cast<int64_t>(disk.usage.totalBytes / 100) * (100 - keptUpTo);
   }

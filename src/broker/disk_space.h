@@ -6,7 +6,7 @@ namespace mq::broker {
 
 // For storage::AskLeaders.
 Co<storage::LeaderSizes> askLeadersForSizes(NodeParts& node, std::vector<TopicIdPartition> ids);
-Co<Result<controller::SpaceReport>> measureSpace(NodeParts& node);  // serves peer::kMeasure
+Co<Result<balance::SpaceReport>> measureSpace(NodeParts& node);  // serves peer::kMeasure
 // Serves peer::kLogSizes.
 Co<Result<std::vector<int64_t>>> localLogSizes(NodeParts& node, std::vector<replica::CopyRequest> logs);
 // Moves replicas off a disk that nears its floor, as `mq disk balance` would. It runs until it is cancelled.

@@ -93,8 +93,8 @@ Co<void> FirstAdmin::commit(Account account) {
     if (const std::string edge = invisibleEdge(*text); !edge.empty())
       node_.first.log().warning("config-notice", "the {} in {} {}", what, path_, edge);
   auto request = co_await node_.first.run(Pool::login, [account] {
-    controller::AlterSecurityRequest made{.firstAdmin = account.user,
-                                          .loginSecret = security::secretBytes(security::kLoginSecretBytes)};
+    planner::AlterSecurityRequest made{.firstAdmin = account.user,
+                                       .loginSecret = security::secretBytes(security::kLoginSecretBytes)};
     if (account.password.empty()) return made;
     for (const auto& [id, name, digest] : security::kScramMechanisms) {
       made.users.push_back({account.user, id, credentialOf(digest, saltPassword(digest, account.password))});

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/saturating.h"
-#include "controller/elections.h"
-#include "controller/hand_overs.h"
+#include "elections/elections.h"
+#include "elections/hand_overs.h"
 #include "kafka/server.h"
 
 namespace mq::broker {
@@ -13,12 +13,12 @@ namespace {
 // The broker does this itself, because no controller may be left when the whole cluster stops.
 Co<Registration::Prepared> prepareSuccessors(NodeParts& node, Instant end) {
   while (node.first.now() < end) {
-    const auto all = controller::handOversAtStop(*node.controller->image(), node.id);
+    const auto all = elections::handOversAtStop(*node.controller->image(), node.id);
     auto handOvers = all;
     std::erase_if(handOvers, [&](const auto& each) { return node.neighbours->refusedAt(each.successor); });
     const bool isReady =
         co_await node.neighbours->prepareHandOvers(node.id, handOvers)
-            .then([&](const std::vector<controller::HandOver>& ready) { return ready.size() == handOvers.size(); })
+            .then([&](const std::vector<elections::HandOver>& ready) { return ready.size() == handOvers.size(); })
             .exclusiveJoin(node.first.after(end - node.first.now()).then([] { return false; }));
     if (isReady) co_return all;
   }
@@ -32,11 +32,11 @@ Co<Registration::Prepared> prepareSuccessors(NodeParts& node, Instant end) {
 // Whether a running leader commits nothing until its proposal has ended the eligibility of this broker.
 bool isProposalDue(NodeParts& node) {
   const metadata::ImageRef image = node.controller->image();
-  const controller::Elections elections(*image, node.settings);
+  const elections::Elections elections(*image, node.settings);
   for (const auto& [name, topic] : image->topics()) {
     for (const metadata::PartitionRef& partition : topic->partitions) {
       if (std::ranges::count(partition->eligibleLeaders, node.id) > 0 &&
-          controller::mayLead(*image, partition->leader) != controller::MayLead::no &&
+          elections::mayLead(*image, partition->leader) != elections::MayLead::no &&
           !node.neighbours->refusedAt(partition->leader) &&
           partition->isr.size() >= elections.rulesOf(*topic, partition->replicationFactor()).minInSync)
         return true;

@@ -4,7 +4,7 @@
 
 #include "base/wording.h"
 #include "broker/node_parts.h"
-#include "controller/members.h"
+#include "quorum/members.h"
 
 namespace mq::broker {
 namespace {
@@ -13,12 +13,12 @@ namespace {
 
 std::string whyMetadataIsStale(const controller::Controller& replica, const controller::ControllerHealth& health) {
   if (health.noQuorum) return *health.noQuorum;
-  return replica.vitals().pace >= controller::Pace::slow ? replica.vitals().cause : "";
+  return replica.vitals().pace >= elections::Pace::slow ? replica.vitals().cause : "";
 }
 
 std::string whyVoteIsMissing(const controller::Controller& replica, const controller::ControllerHealth& health,
                              NodeId self) {
-  if (controller::hasLostVote(*replica.image(), self)) return "this node has a new disk and has not regained its vote";
+  if (quorum::hasLostVote(*replica.image(), self)) return "this node has a new disk and has not regained its vote";
   const std::string prefix = fmt::format("node {}: ", self);
   for (const std::string& line : health.voterProblems)
     if (line.starts_with(prefix)) return line;

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "base/wording.h"
-#include "controller/elections.h"
+#include "elections/elections.h"
 #include "replica/removal.h"
 #include "runtime/tasks.h"
 #include "runtime/ticks.h"
@@ -16,10 +16,10 @@ constexpr Duration kInspectedWithin = 40s;  // with the request to the controlle
 constexpr Duration kKeptLogsSweptEvery = 1s;
 
 bool canReport(const NodeParts& node, NodeId broker) {
-  return controller::mayLead(*node.controller->image(), broker) != controller::MayLead::no;
+  return elections::mayLead(*node.controller->image(), broker) != elections::MayLead::no;
 }
 
-Co<Result<controller::KeptReport>> whenBrokerIsDown(NodeParts& node, NodeId broker) {
+Co<Result<planner::KeptReport>> whenBrokerIsDown(NodeParts& node, NodeId broker) {
   while (canReport(node, broker)) co_await node.first.after(100ms);
   co_return Error::brokerNotAvailable;
 }
@@ -32,7 +32,7 @@ bool isStillNeeded(const metadata::Image& image, NodeId self, const TopicIdParti
 }
 
 void reportEvictedLogs(NodeParts& node) {
-  controller::Event event{.time = node.first.wallNow(), .kind = "kept-evicted", .text = {}, .broker = node.id};
+  planner::Event event{.time = node.first.wallNow(), .kind = "kept-evicted", .text = {}, .broker = node.id};
   for (const TopicIdPartition& id : node.disks->takeEvicted()) {
     const metadata::KeptTopicRef kept = node.controller->image()->keptTopic(id.topic);
     if (!kept) continue;
@@ -49,38 +49,38 @@ void reportEvictedLogs(NodeParts& node) {
 
 }  // namespace
 
-Co<Result<controller::KeptReport>> inspectOwnKeptLogs(NodeParts& node, peer::KeptInspection inspection) {
+Co<Result<planner::KeptReport>> inspectOwnKeptLogs(NodeParts& node, peer::KeptInspection inspection) {
   // A start moves the logs of topics that were deleted meanwhile only at its end.
   const Instant deadline = node.first.now() + 5s;
   while (node.phase < Phase::serving && node.first.now() < deadline) co_await node.first.after(20ms);
   const metadata::Broker* self = node.phase == Phase::serving ? node.controller->image()->broker(node.id) : nullptr;
   if (self == nullptr || self->incarnation != node.incarnation)
     co_return failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node.id);
-  controller::KeptReport report{.broker = node.id, .brokerEpoch = self->epoch};
+  planner::KeptReport report{.broker = node.id, .brokerEpoch = self->epoch};
   report.copies = co_await node.disks->inspectKept(inspection.topic, inspection.spares);
   co_return report;
 }
 
-Co<std::vector<controller::KeptReport>> inspectKeptLogs(NodeParts& node, peer::KeptInspection inspection) {
+Co<std::vector<planner::KeptReport>> inspectKeptLogs(NodeParts& node, peer::KeptInspection inspection) {
   std::set<NodeId> holders;
   if (const metadata::KeptTopicRef kept = node.controller->image()->keptTopic(inspection.topic))
     for (const metadata::PartitionRef& partition : kept->topic->partitions)
       holders.insert(partition->replicas.begin(), partition->replicas.end());
-  std::vector<kj::Promise<Result<controller::KeptReport>>> calls;
+  std::vector<kj::Promise<Result<planner::KeptReport>>> calls;
   for (const NodeId broker : holders) {
     if (!canReport(node, broker) || (broker != node.id && !node.neighbours)) continue;
-    kj::Promise<Result<controller::KeptReport>> call =
+    kj::Promise<Result<planner::KeptReport>> call =
         broker == node.id ? inspectOwnKeptLogs(node, inspection)
                           : node.neighbours->call(peer::kInspectKept, broker, inspection, kInspectedWithin);
     auto overdue =
-        node.first.after(kInspectedWithin).then([] { return Result<controller::KeptReport>(Error::requestTimedOut); });
+        node.first.after(kInspectedWithin).then([] { return Result<planner::KeptReport>(Error::requestTimedOut); });
     calls.push_back(
         call.exclusiveJoin(whenBrokerIsDown(node, broker)).exclusiveJoin(kj::mv(overdue)).eagerlyEvaluate(nullptr));
   }
-  std::vector<controller::KeptReport> reports;
+  std::vector<planner::KeptReport> reports;
   for (auto& call : calls)
-    if (Result<controller::KeptReport> report = co_await call) reports.push_back(std::move(*report));
-  std::erase_if(reports, [&](const controller::KeptReport& report) { return !canReport(node, report.broker); });
+    if (Result<planner::KeptReport> report = co_await call) reports.push_back(std::move(*report));
+  std::erase_if(reports, [&](const planner::KeptReport& report) { return !canReport(node, report.broker); });
   co_return reports;
 }
 

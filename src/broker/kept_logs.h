@@ -8,9 +8,9 @@
 namespace mq::broker {
 
 // Serves peer::kInspectKept.
-Co<Result<controller::KeptReport>> inspectOwnKeptLogs(NodeParts& node, peer::KeptInspection inspection);
+Co<Result<planner::KeptReport>> inspectOwnKeptLogs(NodeParts& node, peer::KeptInspection inspection);
 // The reports of the topic's brokers, without those that are down or do not answer.
-Co<std::vector<controller::KeptReport>> inspectKeptLogs(NodeParts& node, peer::KeptInspection inspection);
+Co<std::vector<planner::KeptReport>> inspectKeptLogs(NodeParts& node, peer::KeptInspection inspection);
 
 // Deletes the kept logs that the metadata no longer needs, and records an event for those that were evicted.
 Co<void> sweepKeptLogs(NodeParts& node);

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "controller/dynamic_config.h"
-#include "controller/elections.h"
+#include "elections/elections.h"
+#include "planner/dynamic_config.h"
 #include "replica/partitions.h"
 #include "runtime/ticks.h"
 
@@ -34,7 +34,7 @@ int64_t importanceOf(const metadata::Image& image, const metadata::Partition& de
   std::vector<NodeId> ranked = deleted.replicas;
   const std::vector<NodeId> complete = metadata::candidatesOf(deleted);
   std::erase_if(ranked, [&](NodeId node) {
-    const bool mayHaveLeft = node != self && controller::mayLead(image, node) != controller::MayLead::yes;
+    const bool mayHaveLeft = node != self && elections::mayLead(image, node) != elections::MayLead::yes;
     return mayHaveLeft || std::ranges::count(complete, node) == 0;
   });
   if (const auto leader = std::ranges::find(ranked, deleted.leader); leader != ranked.end())
@@ -87,7 +87,7 @@ class KeptSpace {
     if (copies.empty() || !isAnythingKept()) percentForCopies_ = 1;
     if (!isAnythingKept() || (isEvicting() && std::ranges::none_of(disks, isNearlyFull))) co_return;
     const metadata::ImageRef image = node_.controller->image();
-    const int32_t percent = controller::configOf(node_.id, node_.options.config, *image).settings().restoreDiskPercent;
+    const int32_t percent = planner::configOf(node_.id, node_.options.config, *image).settings().restoreDiskPercent;
     for (auto disk = disks.begin(); disk != disks.end(); ++disk) {
       if (std::any_of(disks.begin(), disk, [&](const auto& earlier) { return shareSpace(earlier, *disk); })) continue;
       const uint64_t onePercent = onePercentOf(disk->usage), free = onePercent * static_cast<uint64_t>(100 - percent);

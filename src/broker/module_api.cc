@@ -83,7 +83,7 @@ class ApiModule final : public Module {
                                                     [this] { return !node_.directory().offlineReason(); });
     co_await events_->load();
     node_.controller->setEventLog(events_.get());
-    node_.recordEvent = [this](const controller::Event& change) {
+    node_.recordEvent = [this](const planner::Event& change) {
       const monitor::Event event = events_->record(change);
       if (node_.api != nullptr) node_.api->copyToOtherBrokers(event);
     };

@@ -103,7 +103,7 @@ class ApplyModule final : public Module {
     std::erase_if(changes,
                   [](const admin::Difference* change) { return change->kind == "topic" || change->kind == "limit"; });
     if (changes.empty()) co_return Result<void>();
-    controller::AlterSecurityRequest request;
+    planner::AlterSecurityRequest request;
     for (const admin::AclDifference& change : plan.newAcls) request.createAcls.push_back(change.acl);
     for (const admin::QuotaDifference& change : plan.quotas)
       for (const auto& [key, value] : change.values) request.quotas.push_back({change.entity, key, value});
@@ -128,7 +128,7 @@ class ApplyModule final : public Module {
   Co<Result<void>> createLimits(std::span<const admin::LimitDifference> limits) {
     controller::ControllerClient controller = asNode();
     for (const admin::LimitDifference& limit : limits) {
-      controller::AlterConfigsRequest request;
+      planner::AlterConfigsRequest request;
       request.resources.push_back({.resource = {metadata::ResourceType::limit, limit.prefix}});
       for (const auto& [key, rule] : limit.rules)
         request.resources.back().changes.push_back({.name = key, .value = rule});
@@ -145,7 +145,7 @@ class ApplyModule final : public Module {
     controller::ControllerClient controller = asNode();
     Result<void> outcome;
     while (!topics.empty()) {
-      controller::CreateTopicsRequest request;
+      planner::CreateTopicsRequest request;
       std::map<std::string, const admin::Difference*> byName;
       for (; !topics.empty() && byName.size() < kTopicsPerRequest; topics = topics.subspan(1)) {
         const admin::TopicDifference& topic = topics.front();

@@ -2,13 +2,13 @@
 #include "base/saturating.h"
 #include "broker/module.h"
 #include "broker/options.h"
-#include "controller/dynamic_config.h"
 #include "coordinator/group_coordinator.h"
 #include "coordinator/group_offsets.h"
 #include "coordinator/marker_writer.h"
 #include "coordinator/policy_retention.h"
 #include "coordinator/transaction_coordinator.h"
 #include "coordinator/transaction_gate.h"
+#include "planner/dynamic_config.h"
 #include "tier/tiering.h"
 
 namespace mq::broker {
@@ -53,10 +53,10 @@ std::vector<plugin::SegmentInfo> tieredObjectsOf(const tier::Tiering* tiering, c
 
 template <class Options>
 Options withExpiryEvents(Options options, Shard& shard, NodeParts& node) {
-  options.settings.onExpiry = [&shard, &node](std::string_view kind, controller::Changes changes) {
-    controller::Event event{
+  options.settings.onExpiry = [&shard, &node](std::string_view kind, planner::Changes changes) {
+    planner::Event event{
         .time = shard.wallNow(), .kind = std::string(kind), .author = {fmt::format("Node:{}", node.id)}};
-    for (const controller::Change& change : changes)
+    for (const planner::Change& change : changes)
       if (!change.topic.empty()) event.topics.try_emplace(change.topic);
     event.changes = std::move(changes);
     shard.post(0, [&node, event = std::move(event)] {
@@ -79,8 +79,8 @@ struct ShardCoordinators {
                    .interval = std::clamp<Duration>(durationOfMs(node.settings.retentionCheckMs), 10ms, 30s),
                    .callTimeout = durationOfMs(node.settings.pluginCallTimeoutMs)}) {
     subscription = base.feed.subscribe([this, &node](const metadata::ImageRef& image, const metadata::Delta& delta) {
-      if (!controller::changesConfigOf(node.id, delta)) return;
-      const config::BrokerConfig config = controller::configOf(node.id, node.options.config, *image);
+      if (!planner::changesConfigOf(node.id, delta)) return;
+      const config::BrokerConfig config = planner::configOf(node.id, node.options.config, *image);
       groups.setOffsetsRetention(durationOf(config.settings().offsetsRetentionMinutes, 1min));
       transactions.setIdExpiration(durationOfMs(config.settings().transactionalIdExpirationMs));
     });

@@ -12,12 +12,12 @@
 #include "broker/registration.h"
 #include "broker/replica_logs.h"
 #include "controller/balancer.h"
-#include "controller/keeping.h"
 #include "coordinator/group_coordinator.h"
 #include "kafka/listener.h"
 #include "kafka/plain_batches.h"
 #include "kafka/server.h"
 #include "link/sync.h"
+#include "planner/keeping.h"
 #include "security/usage.h"
 
 namespace mq::broker {
@@ -62,13 +62,13 @@ class KafkaModule final : public Module {
       options.copiers = node_.copiers;
       options.disks = node_.disks.get();
       options.inspectKept = [this](Shard& from, const TopicId& topic, bool spares) {
-        return from.call(0, [this, topic, spares]() -> kj::Promise<std::vector<controller::KeptReport>> {
+        return from.call(0, [this, topic, spares]() -> kj::Promise<std::vector<planner::KeptReport>> {
           return inspectKeptLogs(node_, {topic, spares});
         });
       };
       options.measureBrokers = [this](Shard& from) {
-        return from.call(0, [this]() -> kj::Promise<std::vector<controller::SpaceReport>> {
-          if (!node_.neighbours) return std::vector<controller::SpaceReport>();
+        return from.call(0, [this]() -> kj::Promise<std::vector<balance::SpaceReport>> {
+          if (!node_.neighbours) return std::vector<balance::SpaceReport>();
           return controller::measureBrokers(*node_.neighbours, node_.controller->image());
         });
       };
@@ -91,7 +91,7 @@ class KafkaModule final : public Module {
           return Result<void>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));
         });
       };
-      options.record = [this](Shard& from, controller::Event event) {
+      options.record = [this](Shard& from, planner::Event event) {
         from.post(0, [this, event = std::move(event)] {
           if (node_.recordEvent) node_.recordEvent(event);
         });
@@ -117,10 +117,10 @@ class KafkaModule final : public Module {
     acceptor_->avoidShards([this](uint32_t shard) { return node_.watchdog.isLate(shard); });
     acceptor_->start();
     registration_->onState(
-        [this](const controller::BrokerState& state) { contact_.follow(state, registration_->quorumSilence()); });
+        [this](const elections::BrokerState& state) { contact_.follow(state, registration_->quorumSilence()); });
     co_await registration_->serve(
-        [this]() -> kj::Promise<controller::BrokerLoad> { return load(); },
-        [this]() -> kj::Promise<std::vector<controller::ReplicaLog>> { return logsToCompare(); });
+        [this]() -> kj::Promise<elections::BrokerLoad> { return load(); },
+        [this]() -> kj::Promise<std::vector<elections::ReplicaLog>> { return logsToCompare(); });
   }
 
   Co<void> describe(Serving& serving) override {
@@ -163,8 +163,8 @@ class KafkaModule final : public Module {
     writeIncarnation(node_.first.files(), node_.options.dataDirectory, node_.incarnation, isStopped);
   }
 
-  Co<controller::BrokerLoad> load() {
-    controller::BrokerLoad sum;
+  Co<elections::BrokerLoad> load() {
+    elections::BrokerLoad sum;
     for (uint32_t i = 0; i < node_.first.count(); ++i) {
       auto part = co_await node_.first.call(i, [partitions = node_.partitions[i]] { return partitions->load(); });
       sum.bytesPerSecond += part.bytesPerSecond;
@@ -173,12 +173,12 @@ class KafkaModule final : public Module {
     co_return sum;
   }
 
-  Co<std::vector<controller::ReplicaLog>> logsToCompare() {
+  Co<std::vector<elections::ReplicaLog>> logsToCompare() {
     const metadata::ImageRef image = node_.controller->image();
     std::map<uint32_t, std::vector<TopicIdPartition>> byShard;
     for (const TopicIdPartition& id : awaitingComparison(*image, node_.id))
       byShard[node_.partitions[0]->shardOf(id)].push_back(id);
-    std::vector<controller::ReplicaLog> logs;
+    std::vector<elections::ReplicaLog> logs;
     for (auto& entry : byShard) {
       auto part = co_await node_.first.call(
           entry.first, [partitions = node_.partitions[entry.first], image, ids = std::move(entry.second)] {
@@ -208,7 +208,7 @@ class KafkaModule final : public Module {
   }
 
   // The controller takes any change of `directories` for a wiped node, so it gets only the home's id.
-  void describeDisks(controller::BrokerRegistration& registration) {
+  void describeDisks(elections::BrokerRegistration& registration) {
     const storage::Disks& disks = *node_.disks;
     registration.directories = {disks.registeredId()};
     const bool isUsed = !disks.home().isNew() || (disks.isSeveral() && disks.partitionCount() > 0);
@@ -216,18 +216,18 @@ class KafkaModule final : public Module {
     if (node_.isClustered() && disks.wasClean())
       registration.stoppedIncarnation =
           readStoppedIncarnation(node_.first.files(), node_.first.log(), node_.options.dataDirectory);
-    if (disks.wasAltered()) registration.stoppedIncarnation = controller::kAlteredDirectory;
+    if (disks.wasAltered()) registration.stoppedIncarnation = elections::kAlteredDirectory;
     registration.away = disks.away();
     registration.hasSeveralDisks = !std::ranges::all_of(disks.status(), &storage::DiskStatus::isHome);
     registration.isCordoned = std::ranges::count(node_.settings.cordonedLogDirs.items, "*") > 0;
   }
 
-  controller::BrokerRegistration brokerRegistration() {
-    controller::BrokerRegistration registration;
+  elections::BrokerRegistration brokerRegistration() {
+    elections::BrokerRegistration registration;
     registration.id = node_.id;
     registration.clusterId = node_.directory().clusterId();
     registration.incarnation = node_.incarnation;
-    registration.retention = controller::fileRetentionOf(node_.settings.topicDefaults);
+    registration.retention = planner::fileRetentionOf(node_.settings.topicDefaults);
     if (!node_.settings.rack.empty()) registration.rack = node_.settings.rack;
     describeDisks(registration);
     for (const kafka::ListenerOptions& listener : listeners_) {

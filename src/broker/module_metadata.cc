@@ -1,10 +1,10 @@
 // The modules "controller" and "metadata": this node's replica of the metadata log, and its connections to peers.
 #include "broker/module.h"
 #include "broker/options.h"
-#include "controller/elections.h"
-#include "controller/leaderless.h"
 #include "controller/minimum_level.h"
-#include "controller/outage.h"
+#include "elections/elections.h"
+#include "elections/leaderless.h"
+#include "elections/outage.h"
 #include "security/tls_ports.h"
 #include "storage/identity_file.h"
 
@@ -49,18 +49,18 @@ void reportCluster(const controller::Controller& replica, NodeId self, Condition
   reportSharedAddresses(image, report);
   for (const std::string& line : health.voterProblems) report.add(ConditionId::voterUnavailable, "{}", line);
   for (const std::string& line : health.blockedMoves) report.add(ConditionId::balanceBlocked, "{}", line);
-  if (replica.vitals().pace >= controller::Pace::slow)
+  if (replica.vitals().pace >= elections::Pace::slow)
     report.add(ConditionId::nodeStalled, "node {}: {}", self, replica.vitals().cause);
   for (const auto& [id, broker] : image.brokers()) {
     if (broker->fenced) report.add(ConditionId::brokerFenced, "broker {}", id);
     if (broker->stopping) continue;
     if (!broker->whyStalled.empty())
       report.add(ConditionId::nodeStalled, "node {}: {}", id, broker->whyStalled);
-    else if (controller::outageOf(*broker) == controller::Outage::silent)
+    else if (elections::outageOf(*broker) == elections::Outage::silent)
       report.add(ConditionId::nodeStalled, "node {}: it sends no heartbeats", id);
   }
   if (image.leaderlessCount() == 0) return;
-  controller::WhyLeaderless whyLeaderless(image);
+  elections::WhyLeaderless whyLeaderless(image);
   for (const auto& [name, topic] : image.topics()) {
     for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
       if (topic->partition(index)->leader == kNoNode)
@@ -78,7 +78,7 @@ void showCluster(const controller::Controller& replica, metrics::ShardMetrics& s
   shown.leaderless.set(leaderless);
   shown.brokersFenced.set(std::ranges::count_if(image.brokers(), [](const auto& row) { return row.second->fenced; }));
   shown.controllerActive.set(replica.isActive());
-  shown.uncleanElections.value = replica.eventCount(controller::kUncleanElection);
+  shown.uncleanElections.value = replica.eventCount(planner::kUncleanElection);
   shown.leaderElections.value = replica.eventCount("leader-moved") + shown.uncleanElections.value;
   shown.controllerElections.value = replica.eventCount("controller-elected");
   shown.inSyncShrinks.value = replica.eventCount("isr-shrunk");

@@ -106,7 +106,7 @@ class ReplicationModule final : public Module {
           [this](const auto& all) -> kj::Promise<HandOvers> { return prepareHandOvers(all); });
     if (node_.neighbours)
       node_.neighbours->setOwnMeasure(
-          [this]() -> kj::Promise<Result<controller::SpaceReport>> { return measureSpace(node_); });
+          [this]() -> kj::Promise<Result<balance::SpaceReport>> { return measureSpace(node_); });
     node_.peerHandlers.on(peer::kCopy, [this](const replica::CopyRequest& request) {
       const uint32_t owner = shards_[0]->partitions.shardOf(request.id);
       return node_.first.call(owner, [shard = shards_[owner], request] { return shard->partitions.copy(request); });
@@ -189,7 +189,7 @@ class ReplicationModule final : public Module {
   }
 
  private:
-  using HandOvers = std::vector<controller::HandOver>;
+  using HandOvers = std::vector<elections::HandOver>;
 
   // The only voter may start without its former brokers. Its leaders must still end the eligibility of their replicas.
   Co<void> connectAlone() {
@@ -210,14 +210,14 @@ class ReplicationModule final : public Module {
 
   Co<HandOvers> prepareHandOvers(HandOvers handOvers) {
     std::map<uint32_t, HandOvers> byShard;
-    for (const controller::HandOver& each : handOvers) byShard[shards_[0]->partitions.shardOf(each.id)].push_back(each);
+    for (const elections::HandOver& each : handOvers) byShard[shards_[0]->partitions.shardOf(each.id)].push_back(each);
     std::vector<kj::Promise<HandOvers>> asked;
     asked.reserve(byShard.size());
     for (auto& [index, own] : byShard) {
       auto prepare = [shard = shards_[index], own = std::move(own)]() -> kj::Promise<HandOvers> {
         return shard->partitions.prepareHandOvers(own);
       };
-      auto hangs = node_.first.after(3 * controller::kPrepareWithin / 2).then([] { return HandOvers(); });
+      auto hangs = node_.first.after(3 * elections::kPrepareWithin / 2).then([] { return HandOvers(); });
       asked.push_back(node_.first.call(index, std::move(prepare)).exclusiveJoin(kj::mv(hangs)));
     }
     HandOvers ready;

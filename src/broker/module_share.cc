@@ -38,11 +38,11 @@ class ShareModule final : public Module {
   }
 
  private:
-  kj::Promise<Result<void>> createTopic(Shard& from, controller::NewTopic topic) {
+  kj::Promise<Result<void>> createTopic(Shard& from, planner::NewTopic topic) {
     admin::takeBrokerDefaults(node_.options.config, *node_.shards[from.index()]->feed.image(), topic);
     auto client = kj::heap<controller::ControllerClient>(from, *node_.controller);
     auto creating = client->createTopics({.topics = {std::move(topic)}});
-    return creating.attach(kj::mv(client)).then([](const controller::CreateTopicsResponse& response) {
+    return creating.attach(kj::mv(client)).then([](const planner::CreateTopicsResponse& response) {
       const auto& result = response.topics.front().result;
       return result ? Result<void>() : result.failure();
     });

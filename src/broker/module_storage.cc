@@ -4,7 +4,7 @@
 #include "broker/module.h"
 #include "broker/options.h"
 #include "broker/rollback_guard.h"
-#include "controller/dynamic_config.h"
+#include "planner/dynamic_config.h"
 #include "replica/removal.h"
 
 namespace mq::broker {
@@ -53,7 +53,7 @@ class StorageModule final : public Module {
 
   Co<void> build() override {
     node_.peerHandlers.on(peer::kInspectKept,
-                          [this](peer::KeptInspection inspection) -> kj::Promise<Result<controller::KeptReport>> {
+                          [this](peer::KeptInspection inspection) -> kj::Promise<Result<planner::KeptReport>> {
                             return inspectOwnKeptLogs(node_, inspection);
                           });
     co_await node_.buildOnShards(node_.logs, [this, &disks = *node_.disks](Shard& shard, ShardBase& base) {
@@ -77,7 +77,7 @@ class StorageModule final : public Module {
     applySettings(*node_.controller->image());
     node_.followMetadata([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
       guard_->metadataChanged();
-      if (controller::changesConfigOf(node_.id, delta)) applySettings(*image);
+      if (planner::changesConfigOf(node_.id, delta)) applySettings(*image);
     });
     const bool isEmpty = node_.directory().isNew() && node_.disks->partitionCount() == 0;
     if (guard_->isContinued() || isEmpty) co_await guard_->follow();
@@ -111,7 +111,7 @@ class StorageModule final : public Module {
 
  private:
   void applySettings(const metadata::Image& image) {
-    const config::BrokerConfig config = controller::configOf(node_.id, node_.options.config, image);
+    const config::BrokerConfig config = planner::configOf(node_.id, node_.options.config, image);
     isCleanupPaused_ = config.settings().cleanupPaused;
     node_.clientMemory->configure(config.settings().clientStateBytes);
     // Compaction shares these threads, and leaves one for the other work.

@@ -25,7 +25,7 @@ class SurveyModule final : public Module {
     own.directories.push_back({.path = node_.options.dataDirectory,
                                .totalBytes = static_cast<int64_t>(usage.totalBytes),
                                .usableBytes = static_cast<int64_t>(usage.availableBytes),
-                               .isBelowFloor = node_.directory().shortage() != storage::DiskShortage::none});
+                               .isBelowFloor = node_.directory().shortage() != DiskShortage::none});
     co_return api::controllerAnswer(own);
   }
 };

@@ -2,7 +2,7 @@
 #include "base/saturating.h"
 #include "broker/module.h"
 #include "broker/tier_copies.h"
-#include "controller/dynamic_config.h"
+#include "planner/dynamic_config.h"
 #include "tier/tiering.h"
 
 namespace mq::broker {
@@ -52,7 +52,7 @@ class TierModule final : public Module {
     budgets_->compactions.setLimit(static_cast<uint64_t>(std::max<int64_t>(node_.settings.cleanerThreads, 1)));
     applySettings(*node_.controller->image());
     node_.followMetadata([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
-      if (controller::changesConfigOf(node_.id, delta)) applySettings(*image);
+      if (planner::changesConfigOf(node_.id, delta)) applySettings(*image);
     });
     auto make = [this, rates = std::make_shared<tier::StoreRates>()](Shard& shard, ShardBase& base) {
       tier::TieringOptions options{node_.id, node_.options.config, node_.options.dataDirectory, store_, rates, {}};
@@ -96,7 +96,7 @@ class TierModule final : public Module {
  private:
   void applySettings(const metadata::Image& image) {
     constexpr uint64_t kMemoryPerUpload = 256_MiB, kUploadsMin = 8;
-    const config::BrokerConfig config = controller::configOf(node_.id, node_.options.config, image);
+    const config::BrokerConfig config = planner::configOf(node_.id, node_.options.config, image);
     const uint64_t usual =
         std::max(kUploadsMin, std::min<uint64_t>(node_.first.count(), node_.options.memoryBytesMax / kMemoryPerUpload));
     const auto size = [&](Pool pool, Budget& waiting, int32_t setting, uint64_t otherwise) {

@@ -2,7 +2,7 @@
 #include "base/escape.h"
 #include "base/saturating.h"
 #include "broker/module.h"
-#include "controller/dynamic_config.h"
+#include "planner/dynamic_config.h"
 #include "runtime/certificates.h"
 #include "security/tls_ports.h"
 
@@ -115,7 +115,7 @@ class TlsModule final : public Module {
     if (ports_.entries().empty()) co_return;
     tasks_.cancelAll();
     node_.followMetadata([this](const auto&, const metadata::Delta& delta) {
-      if (controller::changesConfigOf(node_.id, delta)) changed_.fulfiller->fulfill();
+      if (planner::changesConfigOf(node_.id, delta)) changed_.fulfiller->fulfill();
     });
     co_await reload(Stage::opening);
     tasks_.add(watchFiles(Stage::serving));
@@ -160,7 +160,7 @@ class TlsModule final : public Module {
   Co<void> reload(Stage stage) {
     changed_ = kj::newPromiseAndFulfiller<void>();
     const metadata::Image& image = *node_.shards[0]->feed.image();
-    return ports_.reload(node_.first, controller::configOf(node_.id, node_.options.config, image).settings(), stage,
+    return ports_.reload(node_.first, planner::configOf(node_.id, node_.options.config, image).settings(), stage,
                          otherNodes(node_.settings, image));
   }
 

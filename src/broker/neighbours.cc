@@ -11,7 +11,7 @@ namespace {
 // The name of this broker may still resolve to its former host (noteOrigin), or its address may be new.
 // The greetings wait for the registration, because a copy that the voters refuse never gets so far.
 bool needsGreetings(const controller::Request& request, const controller::Controller* controller) {
-  const auto* registration = std::get_if<controller::BrokerRegistration>(&request);
+  const auto* registration = std::get_if<elections::BrokerRegistration>(&request);
   if (registration == nullptr || controller == nullptr) return false;
   const metadata::Broker* before = controller->image()->broker(registration->id);
   return !isIpAddress(registration->peer.host) || (before != nullptr && before->peer != registration->peer);
@@ -44,14 +44,14 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
   };
   handlers.raft = [&controller](raft::Message message) { controller.receive(std::move(message)); };
   handlers.status = [&controller] { return controller.status(); };
-  handlers.join = [&controller](const controller::JoinRequest& request) { controller.join(request); };
+  handlers.join = [&controller](const quorum::JoinRequest& request) { controller.join(request); };
   handlers.ask = [&controller](NodeId, controller::Request request) { return controller.askHere(std::move(request)); };
   handlers.askOnce = [&controller](controller::Request request, controller::SignedTicket ticket) {
     return controller.askHere(std::move(request), ticket);
   };
-  handlers.on(peer::kPrepareHandOvers, [this](const std::vector<controller::HandOver>& handOvers) {
+  handlers.on(peer::kPrepareHandOvers, [this](const std::vector<elections::HandOver>& handOvers) {
     return prepareHandOvers(self_.node, handOvers)
-        .then([count = handOvers.size()](std::vector<controller::HandOver>&& ready) {
+        .then([count = handOvers.size()](std::vector<elections::HandOver>&& ready) {
           return Result<peer::ReadyHandOvers>(ready.size() == count ? peer::ReadyHandOvers() : std::move(ready));
         });
   });
@@ -72,20 +72,20 @@ void Neighbours::serveStatus(kj::Own<Listener> socket, controller::LowLevelNode&
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
 }
 
-kj::Promise<std::vector<controller::HandOver>> Neighbours::prepareHandOvers(
-    NodeId leader, const std::vector<controller::HandOver>& handOvers) {
+kj::Promise<std::vector<elections::HandOver>> Neighbours::prepareHandOvers(
+    NodeId leader, const std::vector<elections::HandOver>& handOvers) {
   if (leader == self_.node)
-    return prepareHere_ ? prepareHere_(handOvers) : kj::Promise<std::vector<controller::HandOver>>(handOvers);
-  return call(peer::kPrepareHandOvers, leader, handOvers, 2 * controller::kPrepareWithin)
+    return prepareHere_ ? prepareHere_(handOvers) : kj::Promise<std::vector<elections::HandOver>>(handOvers);
+  return call(peer::kPrepareHandOvers, leader, handOvers, 2 * elections::kPrepareWithin)
       .then([this, leader, handOvers](const Result<peer::ReadyHandOvers>& result) {
         if (result) return result->value_or(handOvers);
-        return refusedAt(leader) ? handOvers : std::vector<controller::HandOver>();
+        return refusedAt(leader) ? handOvers : std::vector<elections::HandOver>();
       });
 }
 
-kj::Promise<Result<controller::SpaceReport>> Neighbours::measure(NodeId broker) {
+kj::Promise<Result<balance::SpaceReport>> Neighbours::measure(NodeId broker) {
   constexpr Duration kMeasuredWithin = 5s;
-  using Report = Result<controller::SpaceReport>;
+  using Report = Result<balance::SpaceReport>;
   if (broker != self_.node) return call(peer::kMeasure, broker, std::monostate(), kMeasuredWithin);
   if (!measureHere_) return Report(Error::brokerNotAvailable);
   return measureHere_().exclusiveJoin(
@@ -139,11 +139,11 @@ peer::Link& Neighbours::reach(NodeId node) {
   return *link;
 }
 
-kj::Promise<controller::NodeStatus> Neighbours::status(NodeId node, Duration limit) {
+kj::Promise<quorum::NodeStatus> Neighbours::status(NodeId node, Duration limit) {
   return kj::evalNow([&] { return reach(node).open(limit); }).then([=, this] { return reach(node).status(limit); });
 }
 
-kj::Promise<controller::NodeStatus> Neighbours::join(NodeId node, controller::JoinRequest request, Duration limit) {
+kj::Promise<quorum::NodeStatus> Neighbours::join(NodeId node, quorum::JoinRequest request, Duration limit) {
   return kj::evalNow([&] { return reach(node).open(limit); }).then([=, this] {
     return reach(node).join(request, limit);
   });

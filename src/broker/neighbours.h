@@ -29,9 +29,9 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   // In place of that, for a node that waits outside the quorum. `node` outlives this object.
   void serveStatus(kj::Own<Listener> socket, controller::LowLevelNode& node);
   using PrepareHandOvers =
-      std::function<kj::Promise<std::vector<controller::HandOver>>(const std::vector<controller::HandOver>&)>;
+      std::function<kj::Promise<std::vector<elections::HandOver>>(const std::vector<elections::HandOver>&)>;
   void setOwnLeaders(PrepareHandOvers prepare) { prepareHere_ = std::move(prepare); }  // of a node that is a broker
-  using Measure = std::function<kj::Promise<Result<controller::SpaceReport>>()>;
+  using Measure = std::function<kj::Promise<Result<balance::SpaceReport>>()>;
   void setOwnMeasure(Measure measure) { measureHere_ = std::move(measure); }  // likewise
   void setCluster(const Uuid& cluster);
   // A broker that has just started may be unable to resolve this broker's name. A greeting shows it the host.
@@ -42,13 +42,13 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   void setVoters(std::set<NodeId> voters) override { links_.setVoters(std::move(voters)); }
   void send(const raft::Message& message) override { links_.send(message); }
   std::vector<NodeId> stillReceiving() const override { return links_.stillReceiving(); }
-  kj::Promise<controller::NodeStatus> status(NodeId node, Duration limit) override;
-  kj::Promise<controller::NodeStatus> join(NodeId node, controller::JoinRequest request, Duration limit) override;
+  kj::Promise<quorum::NodeStatus> status(NodeId node, Duration limit) override;
+  kj::Promise<quorum::NodeStatus> join(NodeId node, quorum::JoinRequest request, Duration limit) override;
   kj::Promise<Result<controller::Answered>> ask(NodeId node, const controller::Request& request, Duration limit,
                                                 controller::SignedTicket ticket) override;
-  kj::Promise<std::vector<controller::HandOver>> prepareHandOvers(
-      NodeId leader, const std::vector<controller::HandOver>& handOvers) override;
-  kj::Promise<Result<controller::SpaceReport>> measure(NodeId broker) override;
+  kj::Promise<std::vector<elections::HandOver>> prepareHandOvers(
+      NodeId leader, const std::vector<elections::HandOver>& handOvers) override;
+  kj::Promise<Result<balance::SpaceReport>> measure(NodeId broker) override;
   Buffer encode(const Result<controller::Answered>& answer) const override;
   Result<controller::Answered> decode(Bytes answer) const override;
   std::optional<Uuid> directoryOf(NodeId node) const override;

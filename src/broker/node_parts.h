@@ -142,9 +142,9 @@ struct NodeParts {
   std::vector<tier::Tiering*> tiering;
   std::vector<link::Copier*> copiers;
   std::vector<kafka::Server*> servers;
-  api::Service* api = nullptr;                                // null unless the node serves as a broker
-  std::function<void(const controller::Event&)> recordEvent;  // see admin/changes.h; null without an event store
-  link::Sync* linkSync = nullptr;                             // likewise
+  api::Service* api = nullptr;                             // null unless the node serves as a broker
+  std::function<void(const planner::Event&)> recordEvent;  // see admin/changes.h; null without an event store
+  link::Sync* linkSync = nullptr;                          // likewise
 
   bool isMetadataContinued = false;  // RollbackGuard::isContinued()
   size_t cutOffLeaders = 0;          // replica::Partition::judgeContact()

@@ -19,7 +19,7 @@ bool isFinal(Error error) { return error == Error::inconsistentClusterId || erro
 
 }  // namespace
 
-Registration::Registration(Shard& shard, controller::Controller& controller, controller::BrokerRegistration broker,
+Registration::Registration(Shard& shard, controller::Controller& controller, elections::BrokerRegistration broker,
                            std::optional<Duration> interval)
     : shard_(shard),
       controller_(controller),
@@ -33,7 +33,7 @@ kj::Promise<void> Registration::begin() {
     while (true) {
       auto answer = co_await self.controller_.ask(self.broker_, kRegisterWithin * self.shard_.timeoutFactor());
       if (answer) {
-        self.epoch_ = std::get<controller::RegisteredBroker>(answer->response).epoch;
+        self.epoch_ = std::get<elections::RegisteredBroker>(answer->response).epoch;
         self.broker_.away.clear();  // from now on the shards withdraw and refill them
         break;
       }
@@ -100,7 +100,7 @@ Co<void> Registration::reportLogs(Describe describe) {
   }
 }
 
-controller::BrokerHeartbeat Registration::heartbeat() const {
+elections::BrokerHeartbeat Registration::heartbeat() const {
   return {.id = broker_.id,
           .epoch = epoch_,
           .offset = controller_.image()->offset(),
@@ -110,16 +110,16 @@ controller::BrokerHeartbeat Registration::heartbeat() const {
           .prepared = prepared_};
 }
 
-Co<Result<controller::BrokerState>> Registration::beatOnce(Duration limit, std::vector<controller::ReplicaLog> logs) {
-  controller::BrokerHeartbeat beat = heartbeat();
+Co<Result<elections::BrokerState>> Registration::beatOnce(Duration limit, std::vector<elections::ReplicaLog> logs) {
+  elections::BrokerHeartbeat beat = heartbeat();
   beat.logs = std::move(logs);
   auto answer = co_await controller_.ask(beat, limit);
   if (!answer) co_return answer.failure();
-  co_return std::get<controller::BrokerState>(answer->response);
+  co_return std::get<elections::BrokerState>(answer->response);
 }
 
 Co<void> Registration::watchLoad(Measure measure) {
-  using controller::BrokerLoad;
+  using elections::BrokerLoad;
   while (true) {
     co_await shard_.after(kMeasureEvery);
     load_ = co_await measure();
@@ -129,7 +129,7 @@ Co<void> Registration::watchLoad(Measure measure) {
 }
 
 Co<void> Registration::beat() {
-  controller::BrokerState state;
+  elections::BrokerState state;
   std::optional<int64_t> awaitedOffset;  // of the first response after a silence
   for (Instant next = shard_.now() + *interval_;;) {
     co_await shard_.after(std::max<Duration>(next - shard_.now(), 1ms));
@@ -144,7 +144,7 @@ Co<void> Registration::beat() {
       quorumSilence_ = 0s;
     }
     if (answer) {
-      const bool wasFenced = std::exchange(state, std::get<controller::BrokerState>(answer->response)).isFenced;
+      const bool wasFenced = std::exchange(state, std::get<elections::BrokerState>(answer->response)).isFenced;
       if (state.isFenced != wasFenced)
         shard_.log().warning("broker-state", "broker {} {}", broker_.id,
                              state.isFenced ? "is fenced" : "is no longer fenced");
@@ -158,11 +158,11 @@ Co<void> Registration::beat() {
 // The broker was unregistered by hand, or the cluster has lost the registration, or another process has taken the id.
 // Only current metadata can rule out the last.
 Co<void> Registration::registerAgain() {
-  auto answer = co_await controller_.ask(controller::DescribeQuorumRequest(), kRegisterWithin);
+  auto answer = co_await controller_.ask(quorum::DescribeQuorumRequest(), kRegisterWithin);
   if (stopIfReplaced()) co_return;
   if (answer) answer = co_await controller_.ask(broker_, kRegisterWithin);
   if (answer)
-    epoch_ = std::get<controller::RegisteredBroker>(answer->response).epoch;
+    epoch_ = std::get<elections::RegisteredBroker>(answer->response).epoch;
   else
     shard_.log().warning("not-registered", "{}", answer.failure().message);
 }
@@ -181,7 +181,7 @@ Co<Registration::Left> Registration::leave(Duration limit, Prepared prepared) {
   prepared_ = std::move(prepared);
   for (const Instant end = shard_.now() + limit; shard_.now() < end;) {
     // The controller would not begin the stop, so the caller prepares the successors again.
-    if (prepared_ && !controller::isStopPrepared(*controller_.image(), broker_.id, *prepared_)) {
+    if (prepared_ && !elections::isStopPrepared(*controller_.image(), broker_.id, *prepared_)) {
       wantsStop_ = false;
       prepared_.reset();
       co_return Left::unprepared;

@@ -15,7 +15,7 @@ namespace mq::broker {
 class Registration {
  public:
   // Without an interval no heartbeats: the cluster is this node. `controller` outlives it.
-  Registration(Shard& shard, controller::Controller& controller, controller::BrokerRegistration broker,
+  Registration(Shard& shard, controller::Controller& controller, elections::BrokerRegistration broker,
                std::optional<Duration> interval);
   KJ_DISALLOW_COPY(Registration);
 
@@ -24,12 +24,12 @@ class Registration {
   kj::Promise<void> begin();
   // Resolves when the controller counts it as alive: it may lead from now on.
   // `measure` is asked now and then, apart from the heartbeats: those must not wait for a busy shard.
-  using Measure = std::function<kj::Promise<controller::BrokerLoad>()>;
+  using Measure = std::function<kj::Promise<elections::BrokerLoad>()>;
   // `describe` returns the logs that the controller needs for a comparison.
-  using Describe = std::function<kj::Promise<std::vector<controller::ReplicaLog>>()>;
+  using Describe = std::function<kj::Promise<std::vector<elections::ReplicaLog>>()>;
   kj::Promise<void> serve(Measure measure, Describe describe);
   // `call` gets the last known state after each regular heartbeat.
-  void onState(std::function<void(const controller::BrokerState&)> call) { onState_ = std::move(call); }
+  void onState(std::function<void(const elections::BrokerState&)> call) { onState_ = std::move(call); }
   // For how long the regular heartbeats have had no response, or only responses that this node's metadata lags behind.
   // A pause of the whole process counts as one heartbeat.
   Duration quorumSilence() const { return quorumSilence_; }
@@ -37,7 +37,7 @@ class Registration {
   // Resolves when what it led is led by others, as far as there are any; or when no controller is to be
   // found, or `limit` has passed. `unprepared`: nothing has changed, since the stop needs more than `prepared`.
   enum class Left : uint8_t { done, unanswered, unprepared };
-  using Prepared = std::optional<std::vector<controller::HandOver>>;  // as in BrokerHeartbeat
+  using Prepared = std::optional<std::vector<elections::HandOver>>;  // as in BrokerHeartbeat
   Co<Left> leave(Duration limit, Prepared prepared);
   void stop();
   int64_t epoch() const { return epoch_; }
@@ -46,21 +46,21 @@ class Registration {
   Co<void> beat();
   Co<void> registerAgain();
   bool stopIfReplaced();
-  controller::BrokerHeartbeat heartbeat() const;
+  elections::BrokerHeartbeat heartbeat() const;
   Co<void> watchLoad(Measure measure);
   Co<void> reportLogs(Describe describe);
-  Co<Result<controller::BrokerState>> beatOnce(Duration limit, std::vector<controller::ReplicaLog> logs = {});
+  Co<Result<elections::BrokerState>> beatOnce(Duration limit, std::vector<elections::ReplicaLog> logs = {});
 
   Shard& shard_;
   controller::Controller& controller_;
-  controller::BrokerRegistration broker_;
+  elections::BrokerRegistration broker_;
   const std::optional<Duration> interval_;
   int64_t epoch_ = -1;
   bool wantsStop_ = false;
   Prepared prepared_;
   Duration quorumSilence_{0};
-  std::function<void(const controller::BrokerState&)> onState_;
-  controller::BrokerLoad load_;
+  std::function<void(const elections::BrokerState&)> onState_;
+  elections::BrokerLoad load_;
   bool hasMetadataChanged_ = false;
   kj::Own<kj::PromiseFulfiller<void>> changed_;  // wakes reportLogs()
   Tasks tasks_;

@@ -17,9 +17,9 @@ std::vector<TopicIdPartition> awaitingComparison(const metadata::Image& image, N
   return ids;
 }
 
-std::vector<controller::ReplicaLog> describeLogs(replica::Partitions& partitions, const metadata::Image& image,
-                                                 const std::vector<TopicIdPartition>& ids) {
-  std::vector<controller::ReplicaLog> logs;
+std::vector<elections::ReplicaLog> describeLogs(replica::Partitions& partitions, const metadata::Image& image,
+                                                const std::vector<TopicIdPartition>& ids) {
+  std::vector<elections::ReplicaLog> logs;
   if (partitions.isOffline()) return logs;  // the next start may find them whole
   for (const TopicIdPartition& id : ids) {
     const replica::Partition* partition = partitions.find(id);

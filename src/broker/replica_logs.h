@@ -1,8 +1,8 @@
-// What a broker reports to the controller so that it can compare logs (controller/log_comparison.h).
+// What a broker reports to the controller so that it can compare logs (elections/log_comparison.h).
 #pragma once
 #include <vector>
 
-#include "controller/requests.h"
+#include "elections/broker_reports.h"
 #include "metadata/image.h"
 #include "replica/partitions.h"
 
@@ -11,7 +11,7 @@ namespace mq::broker {
 // The partitions without a leader of which `self` is a replica.
 std::vector<TopicIdPartition> awaitingComparison(const metadata::Image& image, NodeId self);
 // On the shard of `partitions`. Leaves out a partition that is still opening, or that has a leader here.
-std::vector<controller::ReplicaLog> describeLogs(replica::Partitions& partitions, const metadata::Image& image,
-                                                 const std::vector<TopicIdPartition>& ids);
+std::vector<elections::ReplicaLog> describeLogs(replica::Partitions& partitions, const metadata::Image& image,
+                                                const std::vector<TopicIdPartition>& ids);
 
 }  // namespace mq::broker

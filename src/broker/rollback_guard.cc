@@ -13,11 +13,11 @@ RollbackGuard::RollbackGuard(Shard& shard, const controller::Controller& control
       self_(self),
       directory_(std::move(dataDirectory)),
       tasks_(shard.log(), "metadata-position-failed") {
-  const auto seen = controller::readMetadataPosition(shard.files(), shard.log(), directory_);
+  const auto seen = quorum::readMetadataPosition(shard.files(), shard.log(), directory_);
   if (!seen) return;
-  const controller::MetadataPosition present = controller::metadataPositionOf(*controller.image(), self);
-  const controller::Lineage lineage = controller::lineageOf(present, *seen, controller.termAt(seen->index));
-  if (lineage == controller::Lineage::rolledBack) {
+  const quorum::MetadataPosition present = quorum::metadataPositionOf(*controller.image(), self);
+  const quorum::Lineage lineage = quorum::lineageOf(present, *seen, controller.termAt(seen->index));
+  if (lineage == quorum::Lineage::rolledBack) {
     storage::refuseDirectory(
         "the cluster's metadata was rolled back: it lacks entry {} of term {}, under which the partitions in {} were "
         "written. No partition was changed. Stop all nodes and rebuild the quorum; see: mq help recovery",
@@ -27,8 +27,8 @@ RollbackGuard::RollbackGuard(Shard& shard, const controller::Controller& control
   // hides that, so the position goes until they are settled.
   const metadata::Broker* registered = controller.image()->broker(self);
   const bool wasReplaced = registered != nullptr && registered->directories != std::vector{directoryId};
-  if (wasReplaced) controller::removeMetadataPosition(shard.files(), directory_);
-  isContinued_ = lineage == controller::Lineage::continued && !wasReplaced;
+  if (wasReplaced) quorum::removeMetadataPosition(shard.files(), directory_);
+  isContinued_ = lineage == quorum::Lineage::continued && !wasReplaced;
 }
 
 Co<void> RollbackGuard::follow() {
@@ -61,8 +61,8 @@ Co<void> RollbackGuard::storeChanges() {
 // After a failure the file keeps an older position, which only detects fewer rollbacks.
 Co<void> RollbackGuard::store(bool mayBeNew) {
   auto write = [&files = shard_.files(), directory = directory_, mayBeNew,
-                position = controller::metadataPositionOf(*controller_.image(), self_)] {
-    controller::writeMetadataPosition(files, directory, position, mayBeNew);
+                position = quorum::metadataPositionOf(*controller_.image(), self_)] {
+    quorum::writeMetadataPosition(files, directory, position, mayBeNew);
   };
   try {
     co_await shard_.run(Pool::sync, std::move(write));

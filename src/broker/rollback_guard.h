@@ -1,11 +1,11 @@
 // RollbackGuard: keeps a broker from serving its partitions under metadata that is older than they are. It checks and
-// updates the file `metadata-position` (controller/metadata_position.h). On shard 0.
+// updates the file `metadata-position` (quorum/metadata_position.h). On shard 0.
 #pragma once
 #include <optional>
 #include <string>
 
 #include "controller/controller.h"
-#include "controller/metadata_position.h"
+#include "quorum/metadata_position.h"
 #include "runtime/tasks.h"
 
 namespace mq::broker {

@@ -8,7 +8,7 @@
 namespace mq::broker {
 namespace {
 
-using controller::Pace;
+using elections::Pace;
 
 constexpr int kStalledTicks = 15;  // node.stall.timeout.ms
 constexpr int kSlowTicks = 5;
@@ -67,7 +67,7 @@ Co<void> Watchdog::run() {
     if (!node_.settings.controllers.empty()) reportOverload();
     const bool probes = tick % kProbeTicks == 0;
     if (probes) node_.controller->probeDisk();
-    controller::Vitals vitals = judge();
+    elections::Vitals vitals = judge();
     if (vitals.pace == Pace::stalled && node_.controller->vitals().pace != Pace::stalled)
       node_.first.log().error("node-stalled", "node {} is stalled: {}", node_.id, vitals.cause);
     vitals.shortage = node_.disks->shortage();
@@ -105,7 +105,7 @@ int Watchdog::longestSyncWait(DiskIndex disk) const {
   return longest;
 }
 
-controller::Vitals Watchdog::judge() {
+elections::Vitals Watchdog::judge() {
   const controller::ControllerWaits waits = node_.controller->waits();
   const auto slowest = std::ranges::max_element(shards_, {}, [](const auto& one) { return one.response.value_or(0); });
   const int shard = slowest->response.value_or(0), logs = longestSyncWait(kHomeDisk);
@@ -121,16 +121,16 @@ controller::Vitals Watchdog::judge() {
   return {pace, std::move(cause), home.hasSlowSyncs()};
 }
 
-std::vector<controller::ImpairedDisk> Watchdog::judgeDisks(bool probes) {
-  std::vector<controller::ImpairedDisk> impaired;
+std::vector<elections::ImpairedDisk> Watchdog::judgeDisks(bool probes) {
+  std::vector<elections::ImpairedDisk> impaired;
   for (const storage::DiskStatus& disk : node_.disks->status()) {
     if (disk.state != storage::DiskState::online) continue;
     const Pace pace = disk.isHome ? Pace::normal : judgeDisk(disk.index, disk.path, probes);
-    if (pace != Pace::normal || disk.shortage != storage::DiskShortage::none)
+    if (pace != Pace::normal || disk.shortage != DiskShortage::none)
       impaired.push_back({pace, disk.shortage, node_.disks->replicasOn(disk.index)});
   }
   if (std::vector<TopicIdPartition> ids = node_.disks->withoutDisk(); !ids.empty())
-    impaired.push_back({Pace::stalled, storage::DiskShortage::exhausted, std::move(ids)});
+    impaired.push_back({Pace::stalled, DiskShortage::exhausted, std::move(ids)});
   return impaired;
 }
 

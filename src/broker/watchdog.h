@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "controller/requests.h"
+#include "elections/broker_reports.h"
 #include "runtime/coro.h"
 #include "runtime/file.h"
 #include "runtime/tasks.h"
@@ -43,7 +43,7 @@ class Watchdog {
   // Turns the waits for one disk into its pace.
   struct DiskJudge {
     // `sync` tells which small sync is running. `longest` is the longest other wait, in ticks.
-    controller::Pace tick(std::optional<int64_t> sync, int longest, int slowTicks);
+    elections::Pace tick(std::optional<int64_t> sync, int longest, int slowTicks);
     bool hasSlowSyncs() const;
 
     Standstill running;
@@ -58,9 +58,9 @@ class Watchdog {
   Co<void> checkShard(uint32_t index);
   int slowTicks() const;
   int longestSyncWait(DiskIndex disk) const;
-  controller::Vitals judge();
-  std::vector<controller::ImpairedDisk> judgeDisks(bool probes);
-  controller::Pace judgeDisk(DiskIndex index, const std::string& path, bool probes);
+  elections::Vitals judge();
+  std::vector<elections::ImpairedDisk> judgeDisks(bool probes);
+  elections::Pace judgeDisk(DiskIndex index, const std::string& path, bool probes);
 
   NodeParts& node_;
   std::vector<ShardWaits> shards_;

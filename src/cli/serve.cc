@@ -32,7 +32,7 @@
 #include "cli/zookeeper_settings.h"
 #include "config/broker_settings.h"
 #include "config/http_api.h"
-#include "controller/partition_invariants.h"
+#include "elections/partition_invariants.h"
 #include "link/source_settings.h"
 #include "plugin/directory.h"
 #include "plugin/loader.h"
@@ -549,8 +549,11 @@ int runServe(const Arguments& arguments) {
 
   const std::shared_ptr<plugin::PluginSet> plugins = loadNodePlugins(loaded, *log);
 
-  controller::logBrokenInvariants(&*log);
-  KJ_DEFER(controller::logBrokenInvariants(nullptr));
+  const elections::InvariantLog logInvariant = [&log](std::string_view text) {
+    log->error("partition-invariant-broken", "{}", text);
+  };
+  elections::logBrokenInvariants(&logInvariant);
+  KJ_DEFER(elections::logBrokenInvariants(nullptr));
   int exitCode = exitDone;
   UvNode world(nodeOptionsFor(settings), *log);
   world.run([&](Shard& first) -> Co<void> {

@@ -6,11 +6,11 @@
 #include <fmt/ranges.h>
 
 #include "base/check.h"
-#include "controller/cut_off_brokers.h"
-#include "controller/live_majority.h"
-#include "controller/quorum.h"
 #include "controller/receipts.h"
-#include "controller/returning_leaders.h"
+#include "elections/returning_leaders.h"
+#include "planner/cut_off_brokers.h"
+#include "quorum/live_majority.h"
+#include "quorum/quorum.h"
 
 namespace mq::controller {
 
@@ -24,9 +24,9 @@ constexpr Duration kExpireEvery = 1s;
 constexpr Duration kReturnLeadersEvery = 500ms;
 constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
 constexpr Duration kHandOverWithin = 1s;
-constexpr Duration kReadyLeadersWaitFor = 3s;        // for the others of their decision
-constexpr Duration kLeadersReadyWithin = 8s;         // by then a silent leader or successor is fenced
-static_assert(kLeadersReadyWithin <= kPreparedFor);  // and so below Successors::kExpectedFor
+constexpr Duration kReadyLeadersWaitFor = 3s;                   // for the others of their decision
+constexpr Duration kLeadersReadyWithin = 8s;                    // by then a silent leader or successor is fenced
+static_assert(kLeadersReadyWithin <= elections::kPreparedFor);  // and so below Successors::kExpectedFor
 
 // A decision's response as an answer: what was refused as a whole is a failure.
 template <class T>
@@ -45,7 +45,7 @@ Result<Answered> answerWith(int64_t offset, T response) {
 }  // namespace
 
 ActiveController::ActiveController(Shard& shard, const ControllerOptions& options, LocalReplica& local,
-                                   const VoterWatch& voters, Peers* peers)
+                                   const quorum::VoterWatch& voters, Peers* peers)
     : shard_(shard),
       options_(options),
       settings_(options.config.settings()),
@@ -81,7 +81,8 @@ void ActiveController::beginLeading(int64_t term) {
   sessions_.wasSilent(std::exchange(predecessor_, kNoNode), shard_.now() - predecessorHeardAt_, timeoutFactor());
   if (local_.image()->clusterId().isZero()) {
     Uuid cluster = options_.clusterId;
-    if (cluster.isZero()) cluster = Uuid::parse(options_.config.settings().clusterId).value_or(newId(shard_.random()));
+    if (cluster.isZero())
+      cluster = Uuid::parse(options_.config.settings().clusterId).value_or(planner::newId(shard_.random()));
     tasks_.add(propose(planner_.bootstrap(cluster, *local_.image())).ignoreResult());
     shard_.log().info("cluster-created", "new cluster {} with voters {}", cluster,
                       raft::show(local_.core().membership()));
@@ -97,8 +98,8 @@ void ActiveController::beginLeading(int64_t term) {
 }
 
 // On a full disk, commit() tries again before each decision.
-void ActiveController::takeOffice(Space space) {
-  if (!isFirstEntryDue_ || space == Space::none || decided_->clusterId().isZero()) return;
+void ActiveController::takeOffice(planner::Space space) {
+  if (!isFirstEntryDue_ || space == planner::Space::none || decided_->clusterId().isZero()) return;
   std::vector<Record> records = planner_.takeOffice(*decided_);
   isFirstEntryDue_ = false;
   if (records.empty()) return;
@@ -165,7 +166,7 @@ Result<void> ActiveController::mayDecide(SignedTicket ticket) const {
 
 template <class Decide>
 kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, SignedTicket ticket, Leaders leaders) {
-  auto withAnswer = [decision = std::move(decision)](Now now) -> Plan<Result<Answered>> {
+  auto withAnswer = [decision = std::move(decision)](planner::Now now) -> planner::Plan<Result<Answered>> {
     auto made = decision(now);
     const int64_t offset = made.records.empty() ? now.image.offset() : now.index;
     return {answerWith(offset, std::move(made.response)), std::move(made.records)};
@@ -177,20 +178,20 @@ kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, SignedTi
 // The decision is taken anew after each attempt, because the cluster may have changed. Once `patience` is over, it is
 // taken without the partitions that are not prepared.
 Co<Result<Answered>> ActiveController::commitWhenPrepared(Decision decision, SignedTicket ticket, Duration patience) {
-  std::set<HandOver> prepared;
+  std::set<elections::HandOver> prepared;
   std::optional<Instant> askedAt;
   const auto isReady = [&](const auto& leader) {
-    return std::ranges::all_of(leader.second, [&](const HandOver& each) { return prepared.contains(each); });
+    return std::ranges::all_of(leader.second, [&](const elections::HandOver& each) { return prepared.contains(each); });
   };
   for (const Instant began = shard_.now();;) {
     const Instant end = began + (prepared.empty() ? patience : std::min(patience, kReadyLeadersWaitFor));
     const bool isLast = local_.isStopping() || (askedAt && shard_.now() >= end);
-    std::map<NodeId, std::vector<HandOver>> wanted;
-    const Decision ifPrepared = [&](Now now) {
-      if (askedAt && shard_.now() >= *askedAt + kPreparedFor) prepared.clear();
+    std::map<NodeId, std::vector<elections::HandOver>> wanted;
+    const Decision ifPrepared = [&](planner::Now now) {
+      if (askedAt && shard_.now() >= *askedAt + elections::kPreparedFor) prepared.clear();
       if (isLast) now.prepared = &prepared;
       auto made = decision(now);
-      wanted = handOversOf(now.image, made.records);
+      wanted = elections::handOversOf(now.image, made.records);
       if (!std::ranges::all_of(wanted, isReady)) made.records.clear();
       return made;
     };
@@ -201,11 +202,11 @@ Co<Result<Answered>> ActiveController::commitWhenPrepared(Decision decision, Sig
     if (askedAt) co_await shard_.after(kRetryEvery);
     askedAt = shard_.now();
     prepared.clear();
-    std::vector<kj::Promise<std::vector<HandOver>>> asked;
+    std::vector<kj::Promise<std::vector<elections::HandOver>>> asked;
     asked.reserve(wanted.size());
     for (const auto& [leader, handOvers] : wanted) asked.push_back(peers_->prepareHandOvers(leader, handOvers));
     for (auto& call : asked) {
-      const std::vector<HandOver> ready = co_await call;
+      const std::vector<elections::HandOver> ready = co_await call;
       prepared.insert(ready.begin(), ready.end());
     }
   }
@@ -218,25 +219,25 @@ Co<Result<Answered>> ActiveController::commit(Decision decision, SignedTicket ti
     if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
   }
   // The disk was full a moment ago; it may not be any more.
-  Space space = local_.driver()->lastSpace();
-  if (space != Space::plenty) space = co_await local_.driver()->space();
+  planner::Space space = local_.driver()->lastSpace();
+  if (space != planner::Space::plenty) space = co_await local_.driver()->space();
   if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
   turn = nullptr;  // the next decision runs in a later event
   takeOffice(space);
   const Instant began = shard_.now();
-  auto made = decision(Now{.image = *decided_,
-                           .random = shard_.random(),
-                           .space = space,
-                           .logs = &sessions_.logs(),
-                           .vitals = &sessions_.vitals(),
-                           .wall = shard_.wallNow()});
+  auto made = decision(planner::Now{.image = *decided_,
+                                    .random = shard_.random(),
+                                    .space = space,
+                                    .logs = &sessions_.logs(),
+                                    .vitals = &sessions_.vitals(),
+                                    .wall = shard_.wallNow()});
   pacer_.addWork(shard_.now() - began);
   if (!made.records.empty()) {
     if (!ticket.isEmpty()) addReceipt(made.records.front(), ticket, made.response, *peers_);
-    addAuthor(made.records.front(), ticket.author);
+    planner::addAuthor(made.records.front(), ticket.author);
     const Result<raft::Position> done = co_await propose(std::move(made.records));
     if (done.errorCode() == Error::kafkaStorageError && !local_.isStopping()) {
-      auto refusal = decision(Now{*local_.image(), shard_.random(), Space::none});
+      auto refusal = decision(planner::Now{*local_.image(), shard_.random(), planner::Space::none});
       if (refusal.records.empty()) co_return std::move(refusal.response);
     }
     if (auto& reason = local_.core().stopReason()) throw broken(kj::Exception::Type::FAILED, "{}", *reason);
@@ -248,7 +249,7 @@ Co<Result<Answered>> ActiveController::commit(Decision decision, SignedTicket ti
   co_return std::move(made.response);
 }
 
-RaftDriver* ActiveController::activeDriver() {
+quorum::RaftDriver* ActiveController::activeDriver() {
   return isLeading_ && local_.core().log().lastIndex() == decided_->offset() ? local_.driver() : nullptr;
 }
 
@@ -298,12 +299,12 @@ Co<void> ActiveController::watch(int64_t term) {
   Instant expireAt = shard_.now();
   while (leadsIn_ == term && !local_.isStopping()) {
     co_await fenceGone();
-    const Duration silenceMax = std::max<Duration>(settings_.brokerSessionTimeoutMs * 1ms, kLiveWithin);
+    const Duration silenceMax = std::max<Duration>(settings_.brokerSessionTimeoutMs * 1ms, quorum::kLiveWithin);
     members_.dismissSilent(shard_.now() - silenceMax * timeoutFactor());
     if (sessions_.reviewLogs(*decided_, shard_.now(), timeoutFactor())) reviewedAt_ = -1;
     if (isLeading_ && std::exchange(reviewedAt_, decided_->offset()) != decided_->offset()) {
-      std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
-      std::ignore = co_await decide([&](Now now) { return planner_.forgetSettings(now); });
+      std::ignore = co_await decide([&](planner::Now now) { return planner_.electUnclean(now); });
+      std::ignore = co_await decide([&](planner::Now now) { return planner_.forgetSettings(now); });
     }
     if (isLeading_ && shard_.now() >= expireAt) {
       co_await expire();
@@ -323,12 +324,13 @@ Co<void> ActiveController::relieveCutOffLeaders(int64_t term) {
     if (leadsIn_ != term || local_.isStopping()) co_return;
     if (!isLeading_ || (std::exchange(checkedAt, decided_->offset()) == decided_->offset() && suspects.empty()))
       continue;
-    std::set<NodeId> lasting = std::exchange(suspects, cutOffBrokers(*decided_));
+    std::set<NodeId> lasting = std::exchange(suspects, planner::cutOffBrokers(*decided_));
     std::erase_if(lasting, [&](NodeId node) { return !suspects.contains(node); });
     if (lasting.empty()) continue;
-    std::ignore = co_await decide([&](Now now) -> Plan<std::monostate> {
-      if (now.space == Space::none) return {};
-      auto records = withoutCutOffLeaders(now, Elections(now.image, planner_.effective(now.image).settings()), lasting);
+    std::ignore = co_await decide([&](planner::Now now) -> planner::Plan<std::monostate> {
+      if (now.space == planner::Space::none) return {};
+      auto records = planner::withoutCutOffLeaders(
+          now, elections::Elections(now.image, planner_.effective(now.image).settings()), lasting);
       if (!records.empty())
         shard_.log().warning(
             "leader-cut-off",
@@ -343,13 +345,13 @@ Co<void> ActiveController::relieveCutOffLeaders(int64_t term) {
 Co<void> ActiveController::expire() {
   const WallMs wall = steadyWall_.now();
   if (!decided_->allHidden().empty() || !decided_->formerRetentions().empty()) {
-    std::ignore = co_await decide([&](Now now) {
+    std::ignore = co_await decide([&](planner::Now now) {
       now.wall = wall;
       return planner_.expireHidden(now);
     });
   }
   if (isLeading_ && !decided_->keptTopics().empty()) {
-    std::ignore = co_await decide([&](Now now) {
+    std::ignore = co_await decide([&](planner::Now now) {
       now.wall = wall;
       return planner_.expireKeptTopics(now);
     });
@@ -359,7 +361,7 @@ Co<void> ActiveController::expire() {
 // Apart from watch(), because fencing must not wait for a hand-over.
 Co<void> ActiveController::moveLeaders(int64_t term) {
   const bool keepsInterval = options_.config.isSet("leader.imbalance.check.interval.seconds");
-  ReturningLeaders returning;
+  elections::ReturningLeaders returning;
   // After a start of the whole cluster, clients reconnect and catch up before their leaders move again.
   constexpr Duration kFirstReturnAfter = 10s;
   const Instant returnsFrom = shard_.now() + kFirstReturnAfter;
@@ -368,7 +370,7 @@ Co<void> ActiveController::moveLeaders(int64_t term) {
   while (leadsIn_ == term && !local_.isStopping()) {
     // Who is drained by now, or was and leads again since nobody else could.
     if (std::exchange(drainedAt, decided_->offset()) != decided_->offset() && planner_.hasDrained(*decided_)) {
-      auto drain = [&](Now now) {
+      auto drain = [&](planner::Now now) {
         if (now.prepared != nullptr) drainedAt = -1;  // it may leave some partitions out
         return planner_.drain(now);
       };
@@ -377,7 +379,7 @@ Co<void> ActiveController::moveLeaders(int64_t term) {
     }
     if (settings_.leaderRebalance && shard_.now() >= std::max(balanceAt, ratesSettledAt)) {
       balanceAt = shard_.now() + balanceEvery();
-      auto balance = [&](Now now) {
+      auto balance = [&](planner::Now now) {
         auto plan = planner_.balance(now, sessions_.loads(), keepsInterval);
         if (!plan.records.empty()) ratesSettledAt = shard_.now() + kRatesSettleWithin;
         return plan;
@@ -387,7 +389,7 @@ Co<void> ActiveController::moveLeaders(int64_t term) {
     if (settings_.leaderRebalance && !keepsInterval && shard_.now() >= observeAt) {
       returning.observe(*decided_, shard_.now());
       const std::set<TopicIdPartition> due = returning.due(shard_.now());
-      auto giveBack = [&](Now now) { return planner_.returnLeaders(now, sessions_.loads(), due); };
+      auto giveBack = [&](planner::Now now) { return planner_.returnLeaders(now, sessions_.loads(), due); };
       if (!due.empty() && shard_.now() >= std::max(returnsFrom, ratesSettledAt))
         std::ignore = co_await decide(giveBack, {}, Leaders::handOverReady);
       observeAt = shard_.now() + kReturnLeadersEvery;
@@ -397,7 +399,7 @@ Co<void> ActiveController::moveLeaders(int64_t term) {
 }
 
 Co<void> ActiveController::moveReplicas(int64_t term) {
-  const auto commit = [this](std::function<Plan<std::monostate>(Now)> decision) {
+  const auto commit = [this](std::function<planner::Plan<std::monostate>(planner::Now)> decision) {
     return decide(std::move(decision)).then([](const Result<Answered>& answer) { return answer.has_value(); });
   };
   co_await balancer_.run({[this, term] { return leadsIn_ == term && isLeading_ && !local_.isStopping(); }, commit});
@@ -417,13 +419,13 @@ Co<void> ActiveController::fenceGone() {
     else
       shard_.log().warning("broker-fenced", "broker {}: {}", id, why.text);
   }
-  if (!gone.empty()) std::ignore = co_await decide([&](Now now) { return planner_.fence(now, gone); });
+  if (!gone.empty()) std::ignore = co_await decide([&](planner::Now now) { return planner_.fence(now, gone); });
 }
 
 Co<void> ActiveController::returnVotes() {
   members_.forgetReturnedVotes();
   const auto due = isLeading_ ? voters_.dueForVote(local_.core(), *decided_, shard_.now()) : std::nullopt;
-  if (due) co_await members_.returnVote(*due).exclusiveJoin(shard_.after(kLiveWithin));
+  if (due) co_await members_.returnVote(*due).exclusiveJoin(shard_.after(quorum::kLiveWithin));
 }
 
 // --- requests
@@ -431,65 +433,80 @@ Co<void> ActiveController::returnVotes() {
 struct ActiveController::Dispatch {
   using Answer = kj::Promise<Result<Answered>>;
 
-  Answer operator()(const CreateTopicsRequest& r) const { return plan(&Planner::createTopics, r); }
-  Answer operator()(const DeleteTopicsRequest& r) const { return plan(&Planner::deleteTopics, r); }
-  Answer operator()(const CreatePartitionsRequest& r) const { return plan(&Planner::createPartitions, r); }
-  Answer operator()(const AlterConfigsRequest& r) const { return plan(&Planner::alterConfigs, r); }
-  Answer operator()(const UpdateFeaturesRequest& r) const { return self.updateFeatures(r, ticket); }
-  Answer operator()(const NodeSettings& r) const { return plan(&Planner::recordSettings, r); }
-  Answer operator()(const EnsureTopicsRequest& r) const { return plan(&Planner::ensureTopics, r); }
-  Answer operator()(const AllocateProducerIdsRequest&) const {
-    return self.decide([&planner = self.planner_](Now now) { return planner.allocateProducerIds(now); }, ticket);
+  Answer operator()(const planner::CreateTopicsRequest& r) const { return plan(&planner::Planner::createTopics, r); }
+  Answer operator()(const planner::DeleteTopicsRequest& r) const { return plan(&planner::Planner::deleteTopics, r); }
+  Answer operator()(const planner::CreatePartitionsRequest& r) const {
+    return plan(&planner::Planner::createPartitions, r);
   }
-  Answer operator()(const BrokerRegistration& r) const {
+  Answer operator()(const planner::AlterConfigsRequest& r) const { return plan(&planner::Planner::alterConfigs, r); }
+  Answer operator()(const planner::UpdateFeaturesRequest& r) const { return self.updateFeatures(r, ticket); }
+  Answer operator()(const elections::NodeSettings& r) const { return plan(&planner::Planner::recordSettings, r); }
+  Answer operator()(const planner::EnsureTopicsRequest& r) const { return plan(&planner::Planner::ensureTopics, r); }
+  Answer operator()(const planner::AllocateProducerIdsRequest&) const {
+    return self.decide([&planner = self.planner_](planner::Now now) { return planner.allocateProducerIds(now); },
+                       ticket);
+  }
+  Answer operator()(const elections::BrokerRegistration& r) const {
     if (auto ok = self.sessions_.open(*self.decided_, r, self.shard_.now(), self.timeoutFactor()); !ok)
       return Result<Answered>(ok.failure());
-    return plan(&Planner::registerBroker, r);
+    return plan(&planner::Planner::registerBroker, r);
   }
-  Answer operator()(const BrokerHeartbeat& r) const {
+  Answer operator()(const elections::BrokerHeartbeat& r) const {
     self.sessions_.renew(*self.decided_, r, self.shard_.now());
-    auto decision = [&office = self, &r](Now now) {
+    auto decision = [&office = self, &r](planner::Now now) {
       auto made = office.planner_.heartbeat(now, r);
       auto synced = office.unsynced_.heard(now.image, r, office.shard_.now());
-      if (now.space != Space::none) std::ranges::move(synced, std::back_inserter(made.records));
+      if (now.space != planner::Space::none) std::ranges::move(synced, std::back_inserter(made.records));
       return made;
     };
     return self.decide(decision, ticket);
   }
-  Answer operator()(const AlterPartitionsRequest& r) const {
-    return plan(&Planner::alterPartitions, r, Leaders::handOverReady);
+  Answer operator()(const planner::AlterPartitionsRequest& r) const {
+    return plan(&planner::Planner::alterPartitions, r, Leaders::handOverReady);
   }
-  Answer operator()(const WithdrawReplicasRequest& r) const { return plan(&Planner::withdrawReplicas, r); }
-  Answer operator()(const AlterSecurityRequest& r) const { return plan(&Planner::alterSecurity, r); }
-  Answer operator()(const AlterTierRequest& r) const { return plan(&Planner::alterTier, r); }
-  Answer operator()(const AlterHiddenRequest& r) const { return plan(&Planner::alterHidden, r); }
-  Answer operator()(const RestoreRecordsRequest& r) const { return plan(&Planner::restoreRecords, r); }
-  Answer operator()(const EraseRecordsRequest& r) const { return plan(&Planner::eraseRecords, r); }
-  Answer operator()(const RestoreKeptTopicRequest& r) const { return plan(&Planner::restoreKeptTopic, r); }
-  Answer operator()(const EraseKeptTopicsRequest& r) const { return plan(&Planner::eraseKeptTopics, r); }
-  Answer operator()(const KeepCommitRequest& r) const { return plan(&Planner::keepCommit, r); }
-  Answer operator()(const AlterLinkRequest& r) const { return plan(&Planner::alterLink, r); }
-  Answer operator()(const RestoreFromStoreRequest& r) const { return plan(&Planner::restoreFromStore, r); }
-  Answer operator()(const ElectLeadersRequest& r) const { return self.electLeaders(r, ticket); }
-  Answer operator()(const AlterReassignmentsRequest& r) const {
-    auto decision = [&office = self, &r](Now now) {
+  Answer operator()(const planner::WithdrawReplicasRequest& r) const {
+    return plan(&planner::Planner::withdrawReplicas, r);
+  }
+  Answer operator()(const planner::AlterSecurityRequest& r) const { return plan(&planner::Planner::alterSecurity, r); }
+  Answer operator()(const planner::AlterTierRequest& r) const { return plan(&planner::Planner::alterTier, r); }
+  Answer operator()(const planner::AlterHiddenRequest& r) const { return plan(&planner::Planner::alterHidden, r); }
+  Answer operator()(const planner::RestoreRecordsRequest& r) const {
+    return plan(&planner::Planner::restoreRecords, r);
+  }
+  Answer operator()(const planner::EraseRecordsRequest& r) const { return plan(&planner::Planner::eraseRecords, r); }
+  Answer operator()(const planner::RestoreKeptTopicRequest& r) const {
+    return plan(&planner::Planner::restoreKeptTopic, r);
+  }
+  Answer operator()(const planner::EraseKeptTopicsRequest& r) const {
+    return plan(&planner::Planner::eraseKeptTopics, r);
+  }
+  Answer operator()(const planner::KeepCommitRequest& r) const { return plan(&planner::Planner::keepCommit, r); }
+  Answer operator()(const planner::AlterLinkRequest& r) const { return plan(&planner::Planner::alterLink, r); }
+  Answer operator()(const planner::RestoreFromStoreRequest& r) const {
+    return plan(&planner::Planner::restoreFromStore, r);
+  }
+  Answer operator()(const planner::ElectLeadersRequest& r) const { return self.electLeaders(r, ticket); }
+  Answer operator()(const planner::AlterReassignmentsRequest& r) const {
+    auto decision = [&office = self, &r](planner::Now now) {
       auto made = office.planner_.alterReassignments(now, r);
       office.balancer_.noteRequest(made.response, r);
       return made;
     };
     return self.decide(decision, ticket, Leaders::handOver);
   }
-  Answer operator()(const UnregisterBrokerRequest& r) const { return plan(&Planner::unregisterBroker, r); }
-  Answer operator()(const ChangeVoterRequest& r) const { return self.changeVoter(r); }
-  Answer operator()(const DescribeQuorumRequest&) const { return self.describeQuorum(); }
-  Answer operator()(const DescribeBalanceRequest&) const { return self.describeBalance(); }
+  Answer operator()(const planner::UnregisterBrokerRequest& r) const {
+    return plan(&planner::Planner::unregisterBroker, r);
+  }
+  Answer operator()(const quorum::ChangeVoterRequest& r) const { return self.changeVoter(r); }
+  Answer operator()(const quorum::DescribeQuorumRequest&) const { return self.describeQuorum(); }
+  Answer operator()(const balance::DescribeBalanceRequest&) const { return self.describeBalance(); }
 
   template <class Planned, class Asked>
-  Answer plan(Plan<Planned> (Planner::*method)(Now, const Asked&) const, const Asked& request,
-              Leaders leaders = Leaders::replace) const {
+  Answer plan(planner::Plan<Planned> (planner::Planner::*method)(planner::Now, const Asked&) const,
+              const Asked& request, Leaders leaders = Leaders::replace) const {
     return self.decide(
-        [&planner = self.planner_, method, &request](Now now) { return (planner.*method)(now, request); }, ticket,
-        leaders);
+        [&planner = self.planner_, method, &request](planner::Now now) { return (planner.*method)(now, request); },
+        ticket, leaders);
   }
 
   ActiveController& self;
@@ -505,7 +522,7 @@ Co<Result<Answered>> ActiveController::perform(const Request& request, SignedTic
   co_return co_await std::visit(Dispatch{*this, ticket}, request);
 }
 
-Co<Result<Answered>> ActiveController::changeVoter(const ChangeVoterRequest& request) {
+Co<Result<Answered>> ActiveController::changeVoter(const quorum::ChangeVoterRequest& request) {
   const Result<raft::Position> position = co_await members_.changeVoter(request);
   if (!position) co_return position.failure();
   co_await committedUpTo(position->index);
@@ -526,24 +543,25 @@ Co<Result<Answered>> ActiveController::describeQuorum() {
 }
 
 Co<Result<Answered>> ActiveController::describeBalance() {
-  Result<BalanceStatus> status = co_await balancer_.describe();
+  Result<balance::BalanceStatus> status = co_await balancer_.describe();
   co_return answerWith(local_.image()->offset(), std::move(status));
 }
 
-Co<Result<Answered>> ActiveController::updateFeatures(UpdateFeaturesRequest request, SignedTicket ticket) {
-  for (const ConfirmedFeature& feature : kConfirmedFeatures) {
-    auto wish = std::ranges::find(request.features, feature.name, &UpdateFeaturesRequest::Feature::name);
+Co<Result<Answered>> ActiveController::updateFeatures(planner::UpdateFeaturesRequest request, SignedTicket ticket) {
+  for (const quorum::ConfirmedFeature& feature : quorum::kConfirmedFeatures) {
+    auto wish = std::ranges::find(request.features, feature.name, &planner::UpdateFeaturesRequest::Feature::name);
     if (!peers_ || wish == request.features.end() || wish->level <= decided_->level(feature.name) ||
         wish->level > feature.levelMax)
       continue;
-    const Result<void> supported = co_await checkOthersSupport(*peers_, decided_, options_.node, feature, wish->level);
+    const Result<void> supported =
+        co_await quorum::checkOthersSupport(*peers_, decided_, options_.node, feature, wish->level);
     if (!supported) co_return supported.failure();
   }
-  co_return co_await decide([&](Now now) { return planner_.updateFeatures(now, request); }, ticket);
+  co_return co_await decide([&](planner::Now now) { return planner_.updateFeatures(now, request); }, ticket);
 }
 
 // An unclean election waits until the live replicas have reported their logs, or are overdue.
-Co<Result<Answered>> ActiveController::electLeaders(ElectLeadersRequest request, SignedTicket ticket) {
+Co<Result<Answered>> ActiveController::electLeaders(planner::ElectLeadersRequest request, SignedTicket ticket) {
   auto lacksReport = [&] {
     const auto made =
         planner_.electLeaders({.image = *decided_, .random = shard_.random(), .logs = &sessions_.logs()}, request);
@@ -554,7 +572,8 @@ Co<Result<Answered>> ActiveController::electLeaders(ElectLeadersRequest request,
   auto isOverdue = [&] { return shard_.now() - began >= LogReports::kDueWithin * (timeoutFactor() + 1); };
   while (request.unclean && isLeading_ && !local_.isStopping() && !isOverdue() && lacksReport())
     co_await shard_.after(kWatchEvery);
-  co_return co_await decide([&](Now now) { return planner_.electLeaders(now, request); }, ticket, Leaders::handOver);
+  co_return co_await decide([&](planner::Now now) { return planner_.electLeaders(now, request); }, ticket,
+                            Leaders::handOver);
 }
 
 }  // namespace mq::controller

@@ -8,20 +8,20 @@
 #include "controller/balancer.h"
 #include "controller/broker_sessions.h"
 #include "controller/local_replica.h"
-#include "controller/long_turn.h"
-#include "controller/members.h"
-#include "controller/planner.h"
-#include "controller/unsynced_brokers.h"
-#include "controller/voter_watch.h"
+#include "elections/unsynced_brokers.h"
+#include "planner/planner.h"
+#include "quorum/long_turn.h"
+#include "quorum/members.h"
+#include "quorum/voter_watch.h"
 #include "storage/steady_wall.h"
 
 namespace mq::controller {
 
-class ActiveController final : private Members::Office {
+class ActiveController final : private quorum::Members::Office {
  public:
   // `peers` is null on a node that is alone. All arguments outlive this object.
-  ActiveController(Shard& shard, const ControllerOptions& options, LocalReplica& local, const VoterWatch& voters,
-                   Peers* peers);
+  ActiveController(Shard& shard, const ControllerOptions& options, LocalReplica& local,
+                   const quorum::VoterWatch& voters, Peers* peers);
 
   void followed(NodeId leader);  // a message of another leader has arrived
   void leads(int64_t term);      // as in StateMachine
@@ -54,12 +54,12 @@ class ActiveController final : private Members::Office {
     kj::Own<kj::PromiseFulfiller<void>> idle;
   };
   struct Dispatch;
-  using Decision = std::function<Plan<Result<Answered>>(Now)>;
+  using Decision = std::function<planner::Plan<Result<Answered>>(planner::Now)>;
   // At once, or as hand_overs.h says. A decision that is repeated anyway does not wait for slow successors.
   enum class Leaders : uint8_t { replace, handOver, handOverReady };
 
   void beginLeading(int64_t term);
-  void takeOffice(Space space);
+  void takeOffice(planner::Space space);
   Co<void> watch(int64_t term);
   Co<void> relieveCutOffLeaders(int64_t term);
   Co<void> expire();
@@ -68,18 +68,18 @@ class ActiveController final : private Members::Office {
   int timeoutFactor() const;
   Duration balanceEvery() const;
   Result<void> mayDecide(SignedTicket ticket) const;
-  Co<Result<Answered>> changeVoter(const ChangeVoterRequest& request);
+  Co<Result<Answered>> changeVoter(const quorum::ChangeVoterRequest& request);
   Co<Result<Answered>> describeQuorum();
   Co<Result<Answered>> describeBalance();
-  Co<Result<Answered>> updateFeatures(UpdateFeaturesRequest request, SignedTicket ticket);
-  Co<Result<Answered>> electLeaders(ElectLeadersRequest request, SignedTicket ticket);
+  Co<Result<Answered>> updateFeatures(planner::UpdateFeaturesRequest request, SignedTicket ticket);
+  Co<Result<Answered>> electLeaders(planner::ElectLeadersRequest request, SignedTicket ticket);
   template <class Decide>
   kj::Promise<Result<Answered>> decide(Decide decision, SignedTicket ticket = {}, Leaders leaders = Leaders::replace);
   Co<Result<Answered>> commit(Decision decision, SignedTicket ticket);
   Co<Result<Answered>> commitWhenPrepared(Decision decision, SignedTicket ticket, Duration patience);
   kj::Promise<bool> committedUpTo(int64_t offset);
 
-  RaftDriver* activeDriver() override;
+  quorum::RaftDriver* activeDriver() override;
   const metadata::Image& decided() const override { return *decided_; }
   kj::Promise<Result<raft::Position>> propose(std::vector<metadata::Record> records) override;
   void note(const std::vector<metadata::Record>& records, raft::Position position) override;
@@ -88,14 +88,14 @@ class ActiveController final : private Members::Office {
   const ControllerOptions& options_;
   const config::BrokerSettings& settings_;
   LocalReplica& local_;
-  const VoterWatch& voters_;
+  const quorum::VoterWatch& voters_;
   Peers* const peers_;
-  Planner planner_;
+  planner::Planner planner_;
   BrokerSessions sessions_;
   Balancer balancer_;
-  UnsyncedBrokers unsynced_;
-  DecisionPacer pacer_;
-  Members members_;
+  elections::UnsyncedBrokers unsynced_;
+  quorum::DecisionPacer pacer_;
+  quorum::Members members_;
   storage::SteadyWall steadyWall_{shard_};
   metadata::ImageRef decided_ = metadata::emptyImage();  // includes the uncommitted entries
   std::deque<Decided> queue_;                            // those entries, by index

@@ -4,11 +4,11 @@
 
 #include <fmt/ranges.h>
 
+#include "balance/placement.h"
 #include "base/wording.h"
-#include "controller/cut_off_brokers.h"
-#include "controller/elections.h"
-#include "controller/placement.h"
-#include "controller/safety_settings.h"
+#include "elections/elections.h"
+#include "elections/safety_settings.h"
+#include "planner/cut_off_brokers.h"
 
 namespace mq::controller {
 namespace {
@@ -18,10 +18,10 @@ constexpr Duration kAskedRoundsEvery = 200ms;
 constexpr Duration kStatusWithin = 12s;
 constexpr size_t kPreviewedMovesMax = 1000;
 
-BalanceTimes timesOf(const config::BrokerSettings& settings) { return {settings.balanceRepairAfterMs * 1ms}; }
+balance::BalanceTimes timesOf(const config::BrokerSettings& settings) { return {settings.balanceRepairAfterMs * 1ms}; }
 
-Replicas numbersOf(const std::vector<NodeId>& nodes) {
-  Replicas numbers(nodes.size());
+balance::Replicas numbersOf(const std::vector<NodeId>& nodes) {
+  balance::Replicas numbers(nodes.size());
   std::ranges::transform(nodes, numbers.begin(), &NodeId::value);
   return numbers;
 }
@@ -44,29 +44,30 @@ std::vector<TopicIdPartition> ownMovesIn(const metadata::Image& image) {
   return ids;
 }
 
-std::map<TopicIdPartition, int64_t> largestReplicas(const std::vector<SpaceReport>& reports) {
+std::map<TopicIdPartition, int64_t> largestReplicas(const std::vector<balance::SpaceReport>& reports) {
   std::map<TopicIdPartition, int64_t> sizes;
-  for (const SpaceReport& report : reports)
+  for (const balance::SpaceReport& report : reports)
     for (const auto& [id, bytes] : report.replicas) sizes[id] = std::max(sizes[id], bytes);
   return sizes;
 }
 
 }  // namespace
 
-Co<std::vector<SpaceReport>> measureBrokers(Peers& peers, metadata::ImageRef image) {
-  std::vector<kj::Promise<Result<SpaceReport>>> calls;
+Co<std::vector<balance::SpaceReport>> measureBrokers(Peers& peers, metadata::ImageRef image) {
+  std::vector<kj::Promise<Result<balance::SpaceReport>>> calls;
   for (const auto& [id, broker] : image->brokers())
     if (broker->mayHold()) calls.push_back(peers.measure(id).eagerlyEvaluate(nullptr));
-  std::vector<SpaceReport> reports;
+  std::vector<balance::SpaceReport> reports;
   for (auto& call : calls)
-    if (Result<SpaceReport> report = co_await call) reports.push_back(std::move(*report));
+    if (Result<balance::SpaceReport> report = co_await call) reports.push_back(std::move(*report));
   co_return reports;
 }
 
-Sizes sizesOf(const metadata::Image& image, const std::vector<SpaceReport>& reports, int32_t highPercent) {
-  Sizes sizes{.highPercent = highPercent};
-  for (const SpaceReport& report : reports) {
-    Sizes::Broker& broker = sizes.brokers[report.broker.value()];
+balance::Sizes sizesOf(const metadata::Image& image, const std::vector<balance::SpaceReport>& reports,
+                       int32_t highPercent) {
+  balance::Sizes sizes{.highPercent = highPercent};
+  for (const balance::SpaceReport& report : reports) {
+    balance::Sizes::Broker& broker = sizes.brokers[report.broker.value()];
     broker = {report.logBytes, report.freeBytes, report.diskFreeBytes, report.spareBytes};
     for (const auto& [id, bytes] : report.replicas)
       if (const metadata::TopicRef topic = image.topic(id.topic)) broker.replicas[{topic->name, id.partition}] = bytes;
@@ -79,14 +80,14 @@ struct Balancer::Round {
   metadata::ImageRef image;
   config::BrokerSettings settings;
   Instant now;
-  std::vector<SpaceReport> reports;
+  std::vector<balance::SpaceReport> reports;
   std::map<TopicIdPartition, Memo> memos;
-  std::map<TopicIdPartition, PartitionGrowth> growth;
+  std::map<TopicIdPartition, balance::PartitionGrowth> growth;
   bool wantsPreview = false;
-  RoundInput input;
+  balance::RoundInput input;
 
-  RoundPlan plan;
-  std::optional<RoundPlan> preview;  // of what balance.mode=on would do
+  balance::RoundPlan plan;
+  std::optional<balance::RoundPlan> preview;  // of what balance.mode=on would do
   bool hasForeignMove = false;
 
   std::vector<size_t> accepted;  // of the changes
@@ -95,10 +96,10 @@ struct Balancer::Round {
   void makePlans() {
     input.sizes = sizesOf(*image, reports, settings.balanceDiskPercent);
     input.replicasMax = settings.partitionsMax;
-    for (const NodeId node : cutOffBrokers(*image)) input.brokers.at(node.value()).isCutOff = true;
+    for (const NodeId node : planner::cutOffBrokers(*image)) input.brokers.at(node.value()).isCutOff = true;
     std::erase_if(growth, [&](const auto& entry) { return image->partition(entry.first) == nullptr; });
     const std::map<TopicIdPartition, int64_t> sizes = largestReplicas(reports);
-    const Elections elections(*image, settings);
+    const elections::Elections elections(*image, settings);
     for (const auto& [name, topic] : image->topics()) {
       const config::BalanceMode mode = ownModeOf(*image, name);
       const int64_t segmentBytes =
@@ -107,16 +108,16 @@ struct Balancer::Round {
       for (int32_t index = 0; index < topic->partitionCount(); ++index) {
         const TopicIdPartition id{topic->id, index};
         const metadata::Partition& stored = *topic->partition(index);
-        RoundInput::Partition& partition = input.partitions[{name, index}] = partitionOf(stored);
+        balance::RoundInput::Partition& partition = input.partitions[{name, index}] = partitionOf(stored);
         partition.mode = mode;
         const size_t replicas = stored.replicationFactor();
         if (!minInSync.contains(replicas)) minInSync[replicas] = elections.rulesOf(*topic, replicas).minInSync;
         partition.minInSync = minInSync[replicas];
-        PartitionGrowth& measured = growth[id];
+        balance::PartitionGrowth& measured = growth[id];
         const auto size = sizes.find(id);
         // The round that first sees a refusal counts too, because the writes before it may have filled the disk.
         if (size != sizes.end()) measured.observe(size->second, segmentBytes, timesOf(settings), now);
-        if (size == sizes.end() || mayRefuseWrites(partition, input.sizes)) measured.pause();
+        if (size == sizes.end() || balance::mayRefuseWrites(partition, input.sizes)) measured.pause();
         partition.growth = measured.perDay();
         if (partition.isMoving && partition.goal == metadata::MoveGoal::none) hasForeignMove = true;
         if (memos.contains(id) || !stored.away.empty() || partition.goal != metadata::MoveGoal::none)
@@ -124,26 +125,26 @@ struct Balancer::Round {
       }
     }
     if (hasForeignMove) input.whyResting = "an operator's reassignment is under way";
-    plan = planRound(input);
+    plan = balance::planRound(input);
     if (!wantsPreview || input.mode == config::BalanceMode::on) return;
-    RoundInput all = input;
+    balance::RoundInput all = input;
     all.mode = config::BalanceMode::on;
     all.isPreview = true;
     all.whyResting.clear();
     for (auto& [id, broker] : all.brokers) broker.isSettled = true;
     for (auto& [name, partition] : all.partitions) partition.growth = partition.growth.value_or(0);
-    preview = planRound(all);
+    preview = balance::planRound(all);
   }
 
  private:
-  static RoundInput::Partition partitionOf(const metadata::Partition& stored) {
-    RoundInput::Partition partition{.replicas = numbersOf(stored.replicas),
-                                    .leaving = numbersOf(stored.removing),
-                                    .inSync = numbersOf(stored.isr),
-                                    .eligible = numbersOf(stored.eligibleLeaders),
-                                    .substitutes = numbersOf(stored.substitutes),
-                                    .leader = stored.leader.value(),
-                                    .isMoving = !stored.adding.empty() || !stored.removing.empty()};
+  static balance::RoundInput::Partition partitionOf(const metadata::Partition& stored) {
+    balance::RoundInput::Partition partition{.replicas = numbersOf(stored.replicas),
+                                             .leaving = numbersOf(stored.removing),
+                                             .inSync = numbersOf(stored.isr),
+                                             .eligible = numbersOf(stored.eligibleLeaders),
+                                             .substitutes = numbersOf(stored.substitutes),
+                                             .leader = stored.leader.value(),
+                                             .isMoving = !stored.adding.empty() || !stored.removing.empty()};
     for (const NodeId node : stored.removing) std::erase(partition.replicas, node.value());
     if (stored.moveGoal == metadata::MoveGoal::none || stored.adding.size() != 1 || stored.removing.size() != 1)
       return partition;
@@ -160,8 +161,8 @@ struct Balancer::Round {
   }
 
   void recall(Memo& memo, const metadata::Partition& stored, const TopicPartition& name,
-              RoundInput::Partition& partition) const {
-    const BalanceTimes times = timesOf(settings);
+              balance::RoundInput::Partition& partition) const {
+    const balance::BalanceTimes times = timesOf(settings);
     if (now < memo.heldUntil) partition.whyHeld = memo.whyHeld;
     partition.avoided = memo.avoided;
     partition.isCancelled = now < memo.movesFrom;
@@ -178,7 +179,7 @@ struct Balancer::Round {
   }
 };
 
-Balancer::Balancer(Shard& shard, const Planner& planner, const metadata::ImageRef& committed, Peers* peers)
+Balancer::Balancer(Shard& shard, const planner::Planner& planner, const metadata::ImageRef& committed, Peers* peers)
     : shard_(shard), planner_(planner), committed_(committed), peers_(peers) {}
 
 void Balancer::observe() {
@@ -188,7 +189,8 @@ void Balancer::observe() {
 
 config::BalanceMode Balancer::modeOf(const metadata::Image& image, const config::BrokerSettings& settings) const {
   const bool isSupported = image.level(metadata::kClusterVersion) >= metadata::kClusterVersionBalance;
-  return isSupported ? enforcedTopicDefaults(settings.topicDefaults, image).balanceMode : config::BalanceMode::off;
+  return isSupported ? elections::enforcedTopicDefaults(settings.topicDefaults, image).balanceMode
+                     : config::BalanceMode::off;
 }
 
 // A change of these begins a round at once.
@@ -245,7 +247,7 @@ Co<void> Balancer::runRound(Office& office, Term& term) {
   const Instant now = round->now = shard_.now();
   round->image = committed_;
   round->settings = planner_.effective(*committed_).settings();
-  const BalanceTimes times = timesOf(round->settings);
+  const balance::BalanceTimes times = timesOf(round->settings);
   std::erase_if(term.memos, [&](const auto& entry) {
     const Memo& memo = entry.second;
     const bool isOver = now >= std::max(memo.heldUntil + (memo.avoided >= 0 ? times.day() : 0s), memo.movesFrom);
@@ -272,12 +274,12 @@ Co<void> Balancer::runRound(Office& office, Term& term) {
 
   term.hasChanged = !round->plan.changes.empty();
   if (term.hasChanged) {
-    const bool isCommitted = co_await office.commit([&](Now at) { return decide(at, *round); });
+    const bool isCommitted = co_await office.commit([&](planner::Now at) { return decide(at, *round); });
     if (!isCommitted) round->accepted.clear();
   }
   std::set<TopicIdPartition> running;
   for (const size_t index : round->accepted) {
-    const RoundPlan::Change& change = round->plan.changes[index];
+    const balance::RoundPlan::Change& change = round->plan.changes[index];
     remember(term, *round, change);
     running.insert({round->image->topic(change.move.partition.topic)->id, change.move.partition.partition});
   }
@@ -287,14 +289,15 @@ Co<void> Balancer::runRound(Office& office, Term& term) {
   if (round->wantsPreview) term.described = {began, term.status};
 }
 
-BalanceStatus Balancer::statusOf(const Round& round) const {
-  BalanceStatus status{std::string(config::nameOf(round.input.mode)), round.plan.notes, round.plan.running};
+balance::BalanceStatus Balancer::statusOf(const Round& round) const {
+  balance::BalanceStatus status{std::string(config::nameOf(round.input.mode)), round.plan.notes, round.plan.running};
   if (!round.refusal.empty()) status.notes.push_back({.text = round.refusal, .isBlocked = true});
-  if (const auto nodes = stricterBalanceModes(*round.image, round.settings.topicDefaults.balanceMode); !nodes.empty())
+  if (const auto nodes = elections::stricterBalanceModes(*round.image, round.settings.topicDefaults.balanceMode);
+      !nodes.empty())
     status.notes.push_back({.text = fmt::format("the strictest balance.mode applies; see the settings of node {}",
                                                 fmt::join(nodes, ", "))});
-  for (const NodeId node : nodesWithRecordedSettings(*round.image)) {
-    const metadata::ConfigsRef file = round.image->configs(nodeFileOf(node));
+  for (const NodeId node : elections::nodesWithRecordedSettings(*round.image)) {
+    const metadata::ConfigsRef file = round.image->configs(elections::nodeFileOf(node));
     if (round.input.mode == config::BalanceMode::off || !file->contains("balance.mode") ||
         file->at("balance.mode") != "off")
       continue;
@@ -303,15 +306,15 @@ BalanceStatus Balancer::statusOf(const Round& round) const {
                              node)});
     break;
   }
-  std::erase_if(status.moves, [&](const BalanceStatus::Move& move) {
+  std::erase_if(status.moves, [&](const balance::BalanceStatus::Move& move) {
     const metadata::TopicRef topic = committed_->topic(move.partition.topic);
     const metadata::Partition* partition = topic ? topic->partition(move.partition.partition) : nullptr;
     return partition == nullptr || partition->moveGoal == metadata::MoveGoal::none;
   });
   if (!round.preview) return status;
   uint64_t count = 0, bytes = 0;
-  for (const RoundPlan::Change& change : round.preview->changes) {
-    if (change.replicas.empty() || allows(round.input.mode, change.move.goal)) continue;
+  for (const balance::RoundPlan::Change& change : round.preview->changes) {
+    if (change.replicas.empty() || balance::allows(round.input.mode, change.move.goal)) continue;
     bytes += static_cast<uint64_t>(change.move.bytes);
     if (count++ < kPreviewedMovesMax) status.moves.push_back(change.move);
   }
@@ -326,7 +329,7 @@ BalanceStatus Balancer::statusOf(const Round& round) const {
 
 // The plan is some moments old. A partition that has changed meanwhile waits for the next round, and so do all if a
 // broker has come or gone.
-Plan<std::monostate> Balancer::decide(Now now, Round& round) const {
+planner::Plan<std::monostate> Balancer::decide(planner::Now now, Round& round) const {
   round.accepted.clear();
   const config::BalanceMode mode = modeOf(now.image, planner_.effective(now.image).settings());
   const bool areBrokersAlike =
@@ -334,7 +337,7 @@ Plan<std::monostate> Balancer::decide(Now now, Round& round) const {
         return is.first == was.first && is.second->mayHold() == was.second->mayHold();
       });
   if (!areBrokersAlike) return {};
-  AlterReassignmentsRequest request;
+  planner::AlterReassignmentsRequest request;
   std::vector<size_t> asked;
   for (size_t index = 0; index < round.plan.changes.size(); ++index) {
     const auto& [move, replicas, why] = round.plan.changes[index];
@@ -344,18 +347,18 @@ Plan<std::monostate> Balancer::decide(Now now, Round& round) const {
     if (!is || is->id != was->id ||
         is->partition(id.partition)->partitionEpoch != was->partition(id.partition)->partitionEpoch)
       continue;
-    AlterReassignmentsRequest::Partition change{move.partition, std::nullopt, move.goal};
+    planner::AlterReassignmentsRequest::Partition change{move.partition, std::nullopt, move.goal};
     if (!replicas.empty()) {
       const metadata::Broker* target = now.image.broker(move.to);
       const bool isNew = was->partition(id.partition)->adding.empty();
-      if (isNew && (isDrained(now.image, move.to) || isCordoned(now.image, *target))) continue;
-      if (!allows(std::min(mode, ownModeOf(now.image, was->name)), move.goal)) continue;
+      if (isNew && (elections::isDrained(now.image, move.to) || balance::isCordoned(now.image, *target))) continue;
+      if (!balance::allows(std::min(mode, ownModeOf(now.image, was->name)), move.goal)) continue;
       change.replicas.emplace(replicas.begin(), replicas.end());
     }
     request.partitions.push_back(std::move(change));
     asked.push_back(index);
   }
-  Plan<AlterReassignmentsResponse> plan = planner_.alterReassignments(now, request);
+  planner::Plan<planner::AlterReassignmentsResponse> plan = planner_.alterReassignments(now, request);
   for (size_t i = 0; i < asked.size(); ++i) {
     const auto& [name, result] = plan.response.partitions[i];
     if (result)
@@ -366,9 +369,9 @@ Plan<std::monostate> Balancer::decide(Now now, Round& round) const {
   return {{}, std::move(plan.records)};
 }
 
-void Balancer::remember(Term& term, const Round& round, const RoundPlan::Change& change) {
-  const BalanceTimes times = timesOf(round.settings);
-  const BalanceStatus::Move& move = change.move;
+void Balancer::remember(Term& term, const Round& round, const balance::RoundPlan::Change& change) {
+  const balance::BalanceTimes times = timesOf(round.settings);
+  const balance::BalanceStatus::Move& move = change.move;
   Memo& memo = term.memos[{round.image->topic(move.partition.topic)->id, move.partition.partition}];
   memo.leastLag.reset();
   if (change.why.empty()) return;
@@ -380,9 +383,10 @@ void Balancer::remember(Term& term, const Round& round, const RoundPlan::Change&
   memo.avoided = move.to.value();
 }
 
-void Balancer::noteRequest(const AlterReassignmentsResponse& response, const AlterReassignmentsRequest& request) {
+void Balancer::noteRequest(const planner::AlterReassignmentsResponse& response,
+                           const planner::AlterReassignmentsRequest& request) {
   if (!term_) return;
-  const BalanceTimes times = timesOf(planner_.effective(*committed_).settings());
+  const balance::BalanceTimes times = timesOf(planner_.effective(*committed_).settings());
   for (size_t i = 0; i < response.partitions.size(); ++i) {
     const metadata::TopicRef topic = committed_->topic(request.partitions[i].partition.topic);
     if (!response.partitions[i].result || !topic) continue;
@@ -394,8 +398,8 @@ void Balancer::noteRequest(const AlterReassignmentsResponse& response, const Alt
   }
 }
 
-Co<Result<BalanceStatus>> Balancer::describe() {
-  if (peers_ == nullptr) co_return BalanceStatus{"off", {{.text = "a single node has nothing to balance"}}};
+Co<Result<balance::BalanceStatus>> Balancer::describe() {
+  if (peers_ == nullptr) co_return balance::BalanceStatus{"off", {{.text = "a single node has nothing to balance"}}};
   const Instant began = shard_.now();
   const std::shared_ptr<Term> term = term_;
   if (term) term->isAsked = true;
@@ -412,7 +416,7 @@ Co<Result<BalanceStatus>> Balancer::describe() {
 std::vector<std::string> Balancer::blocked() const {
   std::vector<std::string> lines;
   if (term_)
-    for (const BalanceStatus::Note& note : term_->status.notes)
+    for (const balance::BalanceStatus::Note& note : term_->status.notes)
       if (note.isBlocked) lines.push_back(fmt::format("{}: {}", nameOf(note.goal), note.text));
   return lines;
 }

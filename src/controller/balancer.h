@@ -4,10 +4,10 @@
 #pragma once
 #include <functional>
 
-#include "controller/balance_clocks.h"
-#include "controller/partition_growth.h"
+#include "balance/balance_clocks.h"
+#include "balance/partition_growth.h"
 #include "controller/peers.h"
-#include "controller/planner.h"
+#include "planner/planner.h"
 #include "runtime/coro.h"
 #include "runtime/shard.h"
 #include "storage/waiters.h"
@@ -15,24 +15,26 @@
 namespace mq::controller {
 
 // The reports of the brokers that are up and respond.
-Co<std::vector<SpaceReport>> measureBrokers(Peers& peers, metadata::ImageRef image);
-Sizes sizesOf(const metadata::Image& image, const std::vector<SpaceReport>& reports, int32_t highPercent);
+Co<std::vector<balance::SpaceReport>> measureBrokers(Peers& peers, metadata::ImageRef image);
+balance::Sizes sizesOf(const metadata::Image& image, const std::vector<balance::SpaceReport>& reports,
+                       int32_t highPercent);
 
 class Balancer {
  public:
   struct Office {
     std::function<bool()> lasts;
-    std::function<kj::Promise<bool>(std::function<Plan<std::monostate>(Now)>)> commit;  // false: it may have failed
+    std::function<kj::Promise<bool>(std::function<planner::Plan<std::monostate>(planner::Now)>)>
+        commit;  // false: it may have failed
   };
 
   // `committed` is the node's image at any time. All arguments outlive this object.
-  Balancer(Shard& shard, const Planner& planner, const metadata::ImageRef& committed, Peers* peers);
+  Balancer(Shard& shard, const planner::Planner& planner, const metadata::ImageRef& committed, Peers* peers);
 
   void observe();  // on every node, whenever the image has changed
   Co<void> run(Office office);
-  void noteRequest(const AlterReassignmentsResponse& response,
-                   const AlterReassignmentsRequest& request);  // an operator's
-  Co<Result<BalanceStatus>> describe();
+  void noteRequest(const planner::AlterReassignmentsResponse& response,
+                   const planner::AlterReassignmentsRequest& request);  // an operator's
+  Co<Result<balance::BalanceStatus>> describe();
   std::vector<std::string> blocked() const;
 
  private:
@@ -48,11 +50,12 @@ class Balancer {
   };
   struct Term {
     std::map<TopicIdPartition, Memo> memos;
-    std::map<TopicIdPartition, PartitionGrowth> growth;  // a round borrows it
+    std::map<TopicIdPartition, balance::PartitionGrowth> growth;  // a round borrows it
     std::optional<Instant> foreignMoveAt;
     std::vector<TopicIdPartition> running;
-    BalanceStatus status;
-    std::optional<std::pair<Instant, BalanceStatus>> described;  // the last round that was asked for, and its beginning
+    balance::BalanceStatus status;
+    std::optional<std::pair<Instant, balance::BalanceStatus>>
+        described;  // the last round that was asked for, and its beginning
     bool isAsked = false;
     bool hasChanged = false;  // the last round has planned something
   };
@@ -61,15 +64,15 @@ class Balancer {
   config::BalanceMode modeOf(const metadata::Image& image, const config::BrokerSettings& settings) const;
   std::vector<int64_t> triggers(const config::BrokerSettings& settings) const;
   Co<void> runRound(Office& office, Term& term);
-  Plan<std::monostate> decide(Now now, Round& round) const;
-  BalanceStatus statusOf(const Round& round) const;
-  void remember(Term& term, const Round& round, const RoundPlan::Change& change);
+  planner::Plan<std::monostate> decide(planner::Now now, Round& round) const;
+  balance::BalanceStatus statusOf(const Round& round) const;
+  void remember(Term& term, const Round& round, const balance::RoundPlan::Change& change);
 
   Shard& shard_;
-  const Planner& planner_;
+  const planner::Planner& planner_;
   const metadata::ImageRef& committed_;
   Peers* const peers_;
-  BalanceClocks clocks_;
+  balance::BalanceClocks clocks_;
   std::shared_ptr<Term> term_;  // null: this node is not the active controller
   storage::Waiters asked_;
 };

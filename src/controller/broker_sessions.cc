@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "controller/outage.h"
+#include "elections/outage.h"
 
 namespace mq::controller {
 
@@ -28,8 +28,8 @@ void BrokerSessions::wasSilent(NodeId node, Duration silence, int timeoutFactor)
     heard->second -= std::min(silence, timeout_ * timeoutFactor * 2 / 5);
 }
 
-Result<void> BrokerSessions::open(const metadata::Image& image, const BrokerRegistration& registration, Instant now,
-                                  int timeoutFactor) {
+Result<void> BrokerSessions::open(const metadata::Image& image, const elections::BrokerRegistration& registration,
+                                  Instant now, int timeoutFactor) {
   const metadata::Broker* present = image.broker(registration.id);
   const bool isAnother = peers_ && present && !present->fenced && present->incarnation != registration.incarnation &&
                          present->directories != registration.directories;
@@ -43,7 +43,7 @@ Result<void> BrokerSessions::open(const metadata::Image& image, const BrokerRegi
   return {};
 }
 
-void BrokerSessions::renew(const metadata::Image& image, const BrokerHeartbeat& heartbeat, Instant now) {
+void BrokerSessions::renew(const metadata::Image& image, const elections::BrokerHeartbeat& heartbeat, Instant now) {
   const metadata::Broker* broker = image.broker(heartbeat.id);
   if (!broker || broker->epoch != heartbeat.epoch) return;
   heard_[heartbeat.id] = now;
@@ -57,11 +57,11 @@ void BrokerSessions::excuse(Duration stall, Instant now) {
   for (auto& [id, heard] : heard_) heard = std::min(heard + stall, now);
 }
 
-FenceReasons BrokerSessions::gone(const metadata::Image& image, Instant now, int timeoutFactor) {
-  FenceReasons gone;
+planner::FenceReasons BrokerSessions::gone(const metadata::Image& image, Instant now, int timeoutFactor) {
+  planner::FenceReasons gone;
   if (!peers_) return gone;
   for (const auto& [id, broker] : image.brokers()) {
-    if (!hasSession(*broker)) continue;
+    if (!elections::hasSession(*broker)) continue;
     // A broker sends no heartbeats while it recovers its logs, but it may be named as a leader already.
     if (broker->fenced && (id == self_ || peers_->directoryOf(id))) heard_[id] = now;
     const Instant heard = heard_.try_emplace(id, now).first->second;

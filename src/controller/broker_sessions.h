@@ -6,7 +6,7 @@
 
 #include "controller/log_reports.h"
 #include "controller/peers.h"
-#include "controller/planner.h"
+#include "planner/planner.h"
 
 namespace mq::controller {
 
@@ -19,16 +19,16 @@ class BrokerSessions {
   // After begin(): the former controller has already used up a part of its session as a broker.
   void wasSilent(NodeId node, Duration silence, int timeoutFactor);
   // duplicateBrokerRegistration: the same id with other data, while the one before lives.
-  Result<void> open(const metadata::Image& image, const BrokerRegistration& registration, Instant now,
+  Result<void> open(const metadata::Image& image, const elections::BrokerRegistration& registration, Instant now,
                     int timeoutFactor);
-  void renew(const metadata::Image& image, const BrokerHeartbeat& heartbeat, Instant now);
+  void renew(const metadata::Image& image, const elections::BrokerHeartbeat& heartbeat, Instant now);
   // This process stood still for so long, and could not hear anybody.
   void excuse(Duration stall, Instant now);
   // Who is to be fenced, and why: its session is over, or its process is known to have ended.
-  FenceReasons gone(const metadata::Image& image, Instant now, int timeoutFactor);
-  const BrokerVitals& vitals() const { return vitals_; }
-  const Loads& loads() const { return loads_; }
-  const ReplicaLogs& logs() const { return logs_.all(); }
+  planner::FenceReasons gone(const metadata::Image& image, Instant now, int timeoutFactor);
+  const planner::BrokerVitals& vitals() const { return vitals_; }
+  const planner::Loads& loads() const { return loads_; }
+  const elections::ReplicaLogs& logs() const { return logs_.all(); }
   bool reviewLogs(const metadata::Image& image, Instant now, int timeoutFactor) {
     return logs_.review(image, now, timeoutFactor);
   }
@@ -40,8 +40,8 @@ class BrokerSessions {
   const Peers* peers_;
   const Duration timeout_;
   std::map<NodeId, Instant> heard_;
-  BrokerVitals vitals_;
-  Loads loads_;
+  planner::BrokerVitals vitals_;
+  planner::Loads loads_;
   LogReports logs_;
 };
 

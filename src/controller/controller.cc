@@ -6,19 +6,19 @@
 
 #include <kj/debug.h>
 
-#include "controller/address_book.h"
-#include "controller/discovery.h"
 #include "controller/minimum_level.h"
-#include "controller/planner.h"
-#include "controller/quorum.h"
-#include "controller/quorum_recovery.h"
-#include "controller/raft_driver.h"
-#include "controller/raft_log.h"
 #include "controller/request_router.h"
-#include "controller/safety_settings.h"
 #include "controller/stale_leaders.h"
-#include "controller/voter_watch.h"
+#include "elections/safety_settings.h"
 #include "metadata/record.h"
+#include "planner/planner.h"
+#include "quorum/address_book.h"
+#include "quorum/discovery.h"
+#include "quorum/quorum.h"
+#include "quorum/quorum_recovery.h"
+#include "quorum/raft_driver.h"
+#include "quorum/raft_log.h"
+#include "quorum/voter_watch.h"
 #include "raft/membership.h"
 #include "runtime/tasks.h"
 #include "runtime/ticks.h"
@@ -40,7 +40,7 @@ constexpr Duration kWarnOfLevelEvery = 5s;
 }  // namespace
 
 // Opens the log, finds the quorum, keeps this node a member of it, and connects the other parts.
-class Controller::Impl final : public StateMachine {
+class Controller::Impl final : public quorum::StateMachine {
  public:
   Impl(Shard& shard, ControllerOptions options, std::vector<MetadataFeed*> feeds, Peers* peers)
       : shard_(shard),
@@ -53,10 +53,10 @@ class Controller::Impl final : public StateMachine {
         active_(shard, options_, local_, voters_, peers),
         router_(shard, options_.node, local_, active_, peers),
         tasks_(shard.log(), "controller") {
-    loadLog(newId(shard.random()));
+    loadLog(planner::newId(shard.random()));
     tellPeers();
     if (isLogEmpty() && !peers_) bootstrap({{{self(), true}}});
-    if (!isLogEmpty() && !(peers_ && isRecoveryTerm(log_->hardState().term))) begin();
+    if (!isLogEmpty() && !(peers_ && quorum::isRecoveryTerm(log_->hardState().term))) begin();
     if (!peers_) checkAlone();
   }
 
@@ -105,12 +105,12 @@ class Controller::Impl final : public StateMachine {
   }
 
   ControllerHealth health() const {
-    ControllerHealth health{.settingsDisagree = safetyDisagreements(*local_.image())};
+    ControllerHealth health{.settingsDisagree = elections::safetyDisagreements(*local_.image())};
     health.isOutOfSpace = isOutOfSpace();
     health.voterProblems = voterProblems();
     health.blockedMoves = active_.isLeading() ? active_.blockedMoves() : voters_.blockedMovesOf(local_.leader());
     if (peers_)
-      health.noQuorum = local_.driver() ? whyNoQuorum(local_.core(), options_.node, *peers_)
+      health.noQuorum = local_.driver() ? quorum::whyNoQuorum(local_.core(), options_.node, *peers_)
                                         : "this node has not found its quorum yet";
     return health;
   }
@@ -130,8 +130,8 @@ class Controller::Impl final : public StateMachine {
   void probeDisk() {
     if (local_.driver()) local_.driver()->probeDisk();
   }
-  void setVitals(Vitals vitals) { vitals_ = std::move(vitals); }
-  const Vitals& vitals() const { return vitals_; }
+  void setVitals(elections::Vitals vitals) { vitals_ = std::move(vitals); }
+  const elections::Vitals& vitals() const { return vitals_; }
 
   void failAsReplaced(std::string_view evidence) {
     fail(broken(kj::Exception::Type::FAILED,
@@ -143,8 +143,8 @@ class Controller::Impl final : public StateMachine {
 
   // --- peers
 
-  NodeStatus status() const {
-    NodeStatus status = statusOutsideQuorum(settings_, log_->directoryId(), *local_.image());
+  quorum::NodeStatus status() const {
+    quorum::NodeStatus status = quorum::statusOutsideQuorum(settings_, log_->directoryId(), *local_.image());
     status.isEmpty = !local_.driver() && log_->hardState().term == 0 && !options_.mustExist;
     if (local_.driver()) {
       status.members = local_.core().membership();
@@ -165,7 +165,7 @@ class Controller::Impl final : public StateMachine {
     tellPeers();
   }
 
-  NodeStatus join(const JoinRequest& request) {
+  quorum::NodeStatus join(const quorum::JoinRequest& request) {
     if (peers_ && request.replica.id != options_.node && !request.address.host.empty()) {
       addresses_.said(request.replica.id, request.address);
       greeted(request.replica.id, request.address);
@@ -204,7 +204,7 @@ class Controller::Impl final : public StateMachine {
   Co<Result<Answered>> askHere(Request request, SignedTicket ticket) {
     co_return co_await active_.perform(request, ticket);
   }
-  const RaftLog& log() const { return *log_; }
+  const quorum::RaftLog& log() const { return *log_; }
 
   // --- StateMachine
 
@@ -220,7 +220,8 @@ class Controller::Impl final : public StateMachine {
         updates.push_back(decided ? std::move(*decided)
                                   : metadata::apply(local_.image(), records, entry.index, entry.term));
         if (local_.isPublishing())
-          local_.publisher().remember(eventsOf(*local_.image(), updates.back(), authorOf(records), shard_.wallNow()));
+          local_.publisher().remember(
+              planner::eventsOf(*local_.image(), updates.back(), planner::authorOf(records), shard_.wallNow()));
         addresses_.follow(*local_.image(), *updates.back().image, *updates.back().delta);
         if (updates.back().delta->features &&
             updates.back().image->level(metadata::kClusterVersion) < local_.image()->level(metadata::kClusterVersion))
@@ -240,7 +241,7 @@ class Controller::Impl final : public StateMachine {
       auto records = metadata::recordsOf(*image);
       std::erase_if(records,
                     [](const Record& record) { return std::holds_alternative<metadata::ClusterRecord>(record); });
-      records.insert(records.begin(), clusterRecord(image->clusterId(), members));
+      records.insert(records.begin(), quorum::clusterRecord(image->clusterId(), members));
       return metadata::encodeRecords(records);
     };
   }
@@ -250,11 +251,11 @@ class Controller::Impl final : public StateMachine {
 
   raft::Membership membersIn(Bytes snapshot) override {
     auto records = local_.decode(snapshot, "its snapshot");
-    const metadata::ClusterRecord* cluster = findCluster(records);
+    const metadata::ClusterRecord* cluster = quorum::findCluster(records);
     if (!cluster || cluster->voters.empty())
       throw broken(kj::Exception::Type::FAILED, "the snapshot of the metadata in {} does not say who votes",
                    options_.directory);
-    return membershipOf(*cluster);
+    return quorum::membershipOf(*cluster);
   }
 
   void install(raft::SnapshotId id, Bytes snapshot) override {
@@ -281,18 +282,18 @@ class Controller::Impl final : public StateMachine {
   raft::Replica self() const { return {options_.node, log_->directoryId()}; }
   bool isLogEmpty() const { return log_->lastIndex() == 0 && log_->snapshot().index == 0; }
 
-  bool isOutOfSpace() const { return local_.driver() && local_.driver()->lastSpace() != Space::plenty; }
+  bool isOutOfSpace() const { return local_.driver() && local_.driver()->lastSpace() != planner::Space::plenty; }
   std::vector<std::string> voterProblems() const {
     if (!peers_ || !local_.driver()) return {};
     return voters_.problems(local_.core(), *local_.image(), shard_.now());
   }
 
   void loadLog(Uuid newDirectoryId) {
-    RaftLogOptions options{.directory = options_.directory,
-                           .node = options_.node,
-                           .newDirectoryId = newDirectoryId,
-                           .mustExist = options_.mustExist && !peers_,
-                           .segmentBytes = segmentBytes()};
+    quorum::RaftLogOptions options{.directory = options_.directory,
+                                   .node = options_.node,
+                                   .newDirectoryId = newDirectoryId,
+                                   .mustExist = options_.mustExist && !peers_,
+                                   .segmentBytes = segmentBytes()};
     // The new log has another directory id, so the votes and acknowledgements that it has lost are not its own.
     const auto isOther = [&](const auto& listed) { return NodeId(listed.id) != options_.node; };
     if (peers_ && 2 * std::ranges::count_if(settings_.controllers, isOther) > std::ssize(settings_.controllers)) {
@@ -300,10 +301,10 @@ class Controller::Impl final : public StateMachine {
         shard_.log().error("checkpoint-damaged",
                            "{}. The metadata log was moved to {}, and is copied from the quorum. If there is none, "
                            "see: mq help recovery",
-                           damage, quarantineMetadata(shard_.files(), options_.directory, "damaged"));
+                           damage, quorum::quarantineMetadata(shard_.files(), options_.directory, "damaged"));
       };
     }
-    log_ = RaftLog::load(shard_.files(), shard_.log(), options);
+    log_ = quorum::RaftLog::load(shard_.files(), shard_.log(), options);
     loweredAt_ = coveredLowering(*log_);  // a crash or a full disk may have kept the driver from dropping it
   }
 
@@ -311,7 +312,7 @@ class Controller::Impl final : public StateMachine {
   Co<void> quarantineLog() {
     co_await local_.driver()->stop();
     const std::string path =
-        quarantineMetadata(shard_.files(), options_.directory, fmt::format("term{}", local_.core().term()));
+        quorum::quarantineMetadata(shard_.files(), options_.directory, fmt::format("term{}", local_.core().term()));
     shard_.log().warning("metadata-superseded",
                          "{}. This node's metadata log was moved to {}; the node joins as an observer",
                          local_.core().stopReason().value_or(""), path);
@@ -336,9 +337,10 @@ class Controller::Impl final : public StateMachine {
     if (!isLogEmpty()) {
       const int64_t term = log_->hardState().term;
       co_await shard_.after(kJoinEvery);  // the connections to the other nodes come up
-      contact_ = co_await findRivalQuorum(*peers_, addresses_.all(), term);
+      contact_ = co_await quorum::findRivalQuorum(*peers_, addresses_.all(), term);
       if (contact_ == kNoNode) co_return begin();
-      const std::string path = quarantineMetadata(shard_.files(), options_.directory, fmt::format("term{}", term));
+      const std::string path =
+          quorum::quarantineMetadata(shard_.files(), options_.directory, fmt::format("term{}", term));
       shard_.log().warning("metadata-superseded",
                            "node {} already belongs to another rebuilt quorum. This node's metadata log was moved to "
                            "{}; the node joins as an observer",
@@ -346,9 +348,9 @@ class Controller::Impl final : public StateMachine {
       loadLog(self().directory);
       co_return begin();
     }
-    const FoundQuorum found = co_await findQuorum(shard_, *peers_, self(), settings_.controllers);
+    const quorum::FoundQuorum found = co_await quorum::findQuorum(shard_, *peers_, self(), settings_.controllers);
     if (found.isNew && options_.mustExist) {
-      contact_ = co_await awaitRebuiltQuorum(shard_, *peers_, addresses_.all());
+      contact_ = co_await quorum::awaitRebuiltQuorum(shard_, *peers_, addresses_.all());
       if (contact_ == kNoNode)
         throw broken(kj::Exception::Type::FAILED,
                      "{} is missing or empty, and no active controller of this node's cluster was found. Rebuild the "
@@ -362,9 +364,10 @@ class Controller::Impl final : public StateMachine {
 
   Co<void> endOtherGenerations() {
     while (!local_.isStopping() && !local_.hasFailed()) {
-      const JoinRequest own{self(), options_.address};
+      const quorum::JoinRequest own{self(), options_.address};
       if (active_.isLeading())
-        co_await meetOtherGenerations(*peers_, addresses_.all(), local_.core().membership(), own, local_.core().term());
+        co_await quorum::meetOtherGenerations(*peers_, addresses_.all(), local_.core().membership(), own,
+                                              local_.core().term());
       co_await shard_.after(kJoinEvery);
     }
   }
@@ -373,14 +376,14 @@ class Controller::Impl final : public StateMachine {
   void bootstrap(const raft::Membership& members) {
     raft::Entry entry = raft::bootstrapEntry(members);
     log_->saveHardState({entry.term, kNoNode});
-    if (log_->append(std::span(&entry, 1)) == Space::none)
+    if (log_->append(std::span(&entry, 1)) == planner::Space::none)
       throw broken(kj::Exception::Type::FAILED, "no space for the metadata log in {}: free some", options_.directory);
   }
 
   // With an empty log it is no member yet, whatever others have told: it votes for who has the first entry, and must
   // not campaign without, or it would make another one.
   void begin() {
-    RaftDriverOptions options;
+    quorum::RaftDriverOptions options;
     options.raft.electionTimeout = std::chrono::milliseconds(settings_.quorumElectionTimeoutMs);
     options.raft.leaderTimeout = std::chrono::milliseconds(settings_.quorumFetchTimeoutMs);
     options.raft.heartbeat = options.raft.electionTimeout / 5;
@@ -388,7 +391,7 @@ class Controller::Impl final : public StateMachine {
     options.snapshotBytes = static_cast<uint64_t>(settings_.metadataSnapshotBytes);
     if (peers_) options.memoryDirectory = options_.directory;
     if (peers_) options.stillReceiving = [this] { return peers_->stillReceiving(); };
-    local_.attach(kj::heap<RaftDriver>(
+    local_.attach(kj::heap<quorum::RaftDriver>(
         shard_, log_, *this,
         [this](const raft::Message& message) {
           if (peers_) peers_->send(message);
@@ -406,8 +409,8 @@ class Controller::Impl final : public StateMachine {
     auto first = log_->read(1, 2, 1);
     if (first.front().type != raft::EntryType::records) return {};
     auto records = local_.decode(first.front().data, "its first entry");
-    const metadata::ClusterRecord* cluster = findCluster(records);
-    return cluster ? membershipOf(*cluster) : raft::Membership();
+    const metadata::ClusterRecord* cluster = quorum::findCluster(records);
+    return cluster ? quorum::membershipOf(*cluster) : raft::Membership();
   }
 
   void checkAlone() const {
@@ -435,7 +438,7 @@ class Controller::Impl final : public StateMachine {
   // Until everything that was committed when we came is applied here.
   Co<void> catchUp() {
     while (!local_.isSuperseded()) {
-      auto answer = co_await router_.ask(DescribeQuorumRequest(), 5s * shard_.timeoutFactor());
+      auto answer = co_await router_.ask(quorum::DescribeQuorumRequest(), 5s * shard_.timeoutFactor());
       // This node is new, or a node of an older release has won the election after awaitMinimumLevel().
       if (answer && warnIfLevelIsLow()) {
         co_await shard_.after(kJoinEvery / 5);
@@ -463,8 +466,9 @@ class Controller::Impl final : public StateMachine {
 
   // A node without peers records nothing, unless it once had some.
   bool lacksOwnSettings() const {
-    if (!peers_ && nodesWithRecordedSettings(*local_.image()).empty()) return false;
-    return *local_.image()->configs(nodeFileOf(options_.node)) != configsOf(local_.ownSettings().safety);
+    if (!peers_ && elections::nodesWithRecordedSettings(*local_.image()).empty()) return false;
+    return *local_.image()->configs(elections::nodeFileOf(options_.node)) !=
+           elections::configsOf(local_.ownSettings().safety);
   }
 
   Co<void> keepSettingsRecorded() {
@@ -481,23 +485,23 @@ class Controller::Impl final : public StateMachine {
     NodeId named = contact_;  // as leader, by another node
     for (bool isFirst = true; !local_.isStopping(); isFirst = false) {
       const raft::Core& core = local_.core();
-      if (const NodeId witness = replacedAt(core, named, *peers_); witness != kNoNode && isStarted_)
+      if (const NodeId witness = quorum::replacedAt(core, named, *peers_); witness != kNoNode && isStarted_)
         co_return failAsReplaced(fmt::format("node {} is connected to it", witness));
       const bool isInTouch = core.leader() == options_.node || peers_->directoryOf(core.leader()).has_value();
       if (isInTouch) named = kNoNode;
       // The rebuilt quorum that this node found may give way to a rival before it has sent its log.
       if (!isFirst && contact_ != kNoNode && core.membership().voterCount() == 0) {
-        const NodeId leader = co_await awaitRebuiltQuorum(shard_, *peers_, addresses_.all());
+        const NodeId leader = co_await quorum::awaitRebuiltQuorum(shard_, *peers_, addresses_.all());
         if (leader != kNoNode) named = leader;
       }
       if (!core.membership().has(self()) || !isInTouch) {
-        for (NodeId node : whomToJoin(core, named, settings_.controllers)) {
+        for (NodeId node : quorum::whomToJoin(core, named, settings_.controllers)) {
           if (node == options_.node) continue;
           try {
-            const NodeStatus status = co_await peers_->join(node, {self(), options_.address}, kJoinWithin);
+            const quorum::NodeStatus status = co_await peers_->join(node, {self(), options_.address}, kJoinWithin);
             if (status.leader != kNoNode) named = status.leader;
             for (const auto& [id, address] : status.addresses)
-              if (id == status.leader || votes(status.members, id) || votes(core.membership(), id))
+              if (id == status.leader || quorum::votes(status.members, id) || quorum::votes(core.membership(), id))
                 addresses_.heard(id, address);
             tellPeers();
             if (status.leader == node) break;
@@ -538,12 +542,12 @@ class Controller::Impl final : public StateMachine {
       if (local_.driver()) co_await voters_.poll(local_.core(), *local_.image());
       if (local_.leader() == options_.node) resignIfUnfit();
       co_await active_.returnVotes();
-      co_await nextTick(shard_, VoterWatch::kPollEvery);
+      co_await nextTick(shard_, quorum::VoterWatch::kPollEvery);
     }
   }
 
   void resignIfUnfit() {
-    if (vitals_.pace != Pace::stalled && !isOutOfSpace()) return;
+    if (vitals_.pace != elections::Pace::stalled && !isOutOfSpace()) return;
     const auto next = voters_.successor(local_.core(), shard_.now());
     if (next && voters_.isFit(local_.core(), *next, shard_.now()) && local_.driver()->transfer(next->id))
       shard_.log().warning("controller-resigns", "node {} asks node {} to become the active controller: {}",
@@ -561,10 +565,10 @@ class Controller::Impl final : public StateMachine {
   ControllerOptions options_;
   const config::BrokerSettings& settings_;
   Peers* peers_;  // null: alone
-  VoterWatch voters_;
-  Vitals vitals_;
-  AddressBook addresses_;
-  std::shared_ptr<RaftLog> log_;
+  quorum::VoterWatch voters_;
+  elections::Vitals vitals_;
+  quorum::AddressBook addresses_;
+  std::shared_ptr<quorum::RaftLog> log_;
   int64_t startTerm_ = 0;
   int64_t loweredAt_ = 0;     // the entry that last lowered cluster.version
   NodeId contact_ = kNoNode;  // a node of the quorum that the settings may not list
@@ -585,7 +589,7 @@ kj::Promise<void> Controller::start() { return impl_->start(); }
 kj::Promise<void> Controller::publish() { return impl_->local().publish(); }
 kj::Promise<void> Controller::stop() { return impl_->stop(); }
 kj::Promise<kj::Exception> Controller::failed() { return impl_->local().failed(); }
-kj::Promise<Result<Answered>> Controller::ask(Request request, Duration limit, Author author) {
+kj::Promise<Result<Answered>> Controller::ask(Request request, Duration limit, planner::Author author) {
   return impl_->router().ask(std::move(request), limit, std::move(author));
 }
 kj::Promise<Result<Answered>> Controller::askHere(Request request, SignedTicket ticket) {
@@ -599,18 +603,18 @@ kj::Promise<Result<Answered>> Controller::askWithoutApplying(Request request, Du
 }
 ControllerWaits Controller::waits() const { return impl_->waits(); }
 void Controller::probeDisk() { impl_->probeDisk(); }
-void Controller::setVitals(Vitals vitals) { impl_->setVitals(std::move(vitals)); }
-const Vitals& Controller::vitals() const { return impl_->vitals(); }
+void Controller::setVitals(elections::Vitals vitals) { impl_->setVitals(std::move(vitals)); }
+const elections::Vitals& Controller::vitals() const { return impl_->vitals(); }
 void Controller::failAsReplaced(std::string_view evidence) { impl_->failAsReplaced(evidence); }
-NodeStatus Controller::status() const { return impl_->status(); }
-NodeStatus Controller::join(const JoinRequest& request) { return impl_->join(request); }
+quorum::NodeStatus Controller::status() const { return impl_->status(); }
+quorum::NodeStatus Controller::join(const quorum::JoinRequest& request) { return impl_->join(request); }
 void Controller::greeted(NodeId node, const Address& address) { impl_->greeted(node, address); }
 void Controller::receive(raft::Message message) { impl_->receive(std::move(message)); }
 void Controller::peerReached() { impl_->peerReached(); }
 void Controller::peerDied() { impl_->peerDied(); }
 NodeId Controller::leader() const { return impl_->local().leader(); }
 const ImageRef& Controller::image() const { return impl_->local().image(); }
-void Controller::setEventLog(EventLog* log) { impl_->local().publisher().setEventLog(log); }
+void Controller::setEventLog(planner::EventLog* log) { impl_->local().publisher().setEventLog(log); }
 uint64_t Controller::eventCount(std::string_view kind) const { return impl_->local().publisher().eventCount(kind); }
 std::optional<int64_t> Controller::termAt(int64_t index) const { return impl_->termAt(index); }
 bool Controller::isActive() const { return impl_->isActive(); }

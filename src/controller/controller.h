@@ -26,11 +26,14 @@
 #include <kj/async.h>
 
 #include "config/broker_settings.h"
-#include "controller/events.h"
 #include "controller/metadata_feed.h"
 #include "controller/peers.h"
 #include "controller/requests.h"
+#include "elections/broker_reports.h"
 #include "metadata/image.h"
+#include "planner/events.h"
+#include "planner/requests.h"
+#include "quorum/requests.h"
 #include "runtime/shard.h"
 
 namespace mq::controller {
@@ -84,7 +87,7 @@ class Controller {
   kj::Promise<kj::Exception> failed();
 
   // Answered by whoever leads. Refused: requestTimedOut when none did within the limit, or when the outcome is open.
-  kj::Promise<Result<Answered>> ask(Request request, Duration limit = kAskWithin, Author author = {});
+  kj::Promise<Result<Answered>> ask(Request request, Duration limit = kAskWithin, planner::Author author = {});
 
   // Resolves when every shard has an image that names no leader which another node may already have replaced, or after
   // at most two seconds (stale_leaders.h).
@@ -98,15 +101,15 @@ class Controller {
   ControllerWaits waits() const;
   void probeDisk();  // as RaftDriver::probeDisk()
   // An active controller that is stalled hands its office over to a voter that is not slow.
-  void setVitals(Vitals vitals);
-  const Vitals& vitals() const;
+  void setVitals(elections::Vitals vitals);
+  const elections::Vitals& vitals() const;
   void failAsReplaced(std::string_view evidence);  // another process has this node's id; failed() resolves
 
   // --- for peers
   // notController: this node does not lead, or not in the term of the ticket.
   kj::Promise<Result<Answered>> askHere(Request request, SignedTicket ticket = {});
-  NodeStatus status() const;
-  NodeStatus join(const JoinRequest& request);
+  quorum::NodeStatus status() const;
+  quorum::NodeStatus join(const quorum::JoinRequest& request);
   void greeted(NodeId node, const Address& address);  // it has connected, and listens there itself
   void receive(raft::Message message);
   void peerDied();  // its process has ended: Peers::refusedAt
@@ -121,7 +124,7 @@ class Controller {
   std::optional<int64_t> termAt(int64_t index) const;
 
   // The log gets the events of the entries that are applied after publish(). Null detaches it.
-  void setEventLog(EventLog* log);
+  void setEventLog(planner::EventLog* log);
   // Since publish(). An event about several partitions or topics counts once for each.
   uint64_t eventCount(std::string_view kind) const;
 
@@ -140,34 +143,34 @@ class ControllerClient {
 
   // The same with the timeoutMs of a client's request, held to what is sensible. 0 or less: the usual limit.
   ControllerClient within(int32_t timeoutMs) const;
-  ControllerClient by(Author author) const;  // the same, and the events of its changes name this author
+  ControllerClient by(planner::Author author) const;  // the same, and the events of its changes name this author
 
   kj::Promise<Result<Answered>> ask(Request request);
 
   bool hasPeers() const { return controller_.hasPeers(); }
   kj::Promise<void> whenLeadersAreCurrent();
 
-  kj::Promise<CreateTopicsResponse> createTopics(CreateTopicsRequest request);
-  kj::Promise<DeleteTopicsResponse> deleteTopics(DeleteTopicsRequest request);
-  kj::Promise<CreatePartitionsResponse> createPartitions(CreatePartitionsRequest request);
-  kj::Promise<AlterConfigsResponse> alterConfigs(AlterConfigsRequest request);
-  kj::Promise<Result<void>> updateFeatures(UpdateFeaturesRequest request);
-  kj::Promise<Result<ProducerIdBlock>> allocateProducerIds();
-  kj::Promise<Result<RegisteredBroker>> registerBroker(BrokerRegistration registration);
-  kj::Promise<Result<AlterPartitionsResponse>> alterPartitions(AlterPartitionsRequest request);
-  kj::Promise<Result<AlterPartitionsResponse>> withdrawReplicas(WithdrawReplicasRequest request);
-  kj::Promise<Result<AlterPartitionsResponse>> alterTier(AlterTierRequest request);
-  kj::Promise<Result<AlterPartitionsResponse>> alterHidden(AlterHiddenRequest request);
-  kj::Promise<Result<AlterSecurityResponse>> alterSecurity(AlterSecurityRequest request);
-  kj::Promise<Result<void>> alterLink(AlterLinkRequest request);
-  kj::Promise<ElectLeadersResponse> electLeaders(ElectLeadersRequest request);
-  kj::Promise<AlterReassignmentsResponse> alterReassignments(AlterReassignmentsRequest request);
+  kj::Promise<planner::CreateTopicsResponse> createTopics(planner::CreateTopicsRequest request);
+  kj::Promise<planner::DeleteTopicsResponse> deleteTopics(planner::DeleteTopicsRequest request);
+  kj::Promise<planner::CreatePartitionsResponse> createPartitions(planner::CreatePartitionsRequest request);
+  kj::Promise<planner::AlterConfigsResponse> alterConfigs(planner::AlterConfigsRequest request);
+  kj::Promise<Result<void>> updateFeatures(planner::UpdateFeaturesRequest request);
+  kj::Promise<Result<planner::ProducerIdBlock>> allocateProducerIds();
+  kj::Promise<Result<elections::RegisteredBroker>> registerBroker(elections::BrokerRegistration registration);
+  kj::Promise<Result<planner::AlterPartitionsResponse>> alterPartitions(planner::AlterPartitionsRequest request);
+  kj::Promise<Result<planner::AlterPartitionsResponse>> withdrawReplicas(planner::WithdrawReplicasRequest request);
+  kj::Promise<Result<planner::AlterPartitionsResponse>> alterTier(planner::AlterTierRequest request);
+  kj::Promise<Result<planner::AlterPartitionsResponse>> alterHidden(planner::AlterHiddenRequest request);
+  kj::Promise<Result<planner::AlterSecurityResponse>> alterSecurity(planner::AlterSecurityRequest request);
+  kj::Promise<Result<void>> alterLink(planner::AlterLinkRequest request);
+  kj::Promise<planner::ElectLeadersResponse> electLeaders(planner::ElectLeadersRequest request);
+  kj::Promise<planner::AlterReassignmentsResponse> alterReassignments(planner::AlterReassignmentsRequest request);
 
  private:
   Shard& shard_;
   Controller& controller_;
   Duration limit_ = kAskWithin;
-  Author author_;
+  planner::Author author_;
 };
 
 }  // namespace mq::controller

@@ -31,7 +31,7 @@ ControllerClient ControllerClient::within(int32_t timeoutMs) const {
   return limited;
 }
 
-ControllerClient ControllerClient::by(Author author) const {
+ControllerClient ControllerClient::by(planner::Author author) const {
   ControllerClient named = *this;
   named.author_ = std::move(author);
   return named;
@@ -44,107 +44,117 @@ kj::Promise<Result<Answered>> ControllerClient::ask(Request request) {
                      });
 }
 
-kj::Promise<CreateTopicsResponse> ControllerClient::createTopics(CreateTopicsRequest request) {
+kj::Promise<planner::CreateTopicsResponse> ControllerClient::createTopics(planner::CreateTopicsRequest request) {
   std::vector<std::string> names;
-  for (const NewTopic& topic : request.topics) names.push_back(topic.name);
-  return expecting<CreateTopicsResponse>(ask(std::move(request)), [names = std::move(names)](const Failure& failure) {
-    CreateTopicsResponse response;
-    for (const std::string& name : names) response.topics.push_back({name, failure});
-    return response;
-  });
+  for (const planner::NewTopic& topic : request.topics) names.push_back(topic.name);
+  return expecting<planner::CreateTopicsResponse>(ask(std::move(request)),
+                                                  [names = std::move(names)](const Failure& failure) {
+                                                    planner::CreateTopicsResponse response;
+                                                    for (const std::string& name : names)
+                                                      response.topics.push_back({name, failure});
+                                                    return response;
+                                                  });
 }
 
-kj::Promise<DeleteTopicsResponse> ControllerClient::deleteTopics(DeleteTopicsRequest request) {
-  std::vector<TopicSelector> topics = request.topics;
-  return expecting<DeleteTopicsResponse>(ask(std::move(request)), [topics = std::move(topics)](const Failure& failure) {
-    DeleteTopicsResponse response;
-    for (const TopicSelector& topic : topics) {
-      std::optional<std::string> name;
-      if (topic.id.isZero()) name = topic.name;
-      response.topics.push_back({std::move(name), topic.id, failure});
-    }
-    return response;
-  });
+kj::Promise<planner::DeleteTopicsResponse> ControllerClient::deleteTopics(planner::DeleteTopicsRequest request) {
+  std::vector<planner::TopicSelector> topics = request.topics;
+  return expecting<planner::DeleteTopicsResponse>(ask(std::move(request)),
+                                                  [topics = std::move(topics)](const Failure& failure) {
+                                                    planner::DeleteTopicsResponse response;
+                                                    for (const planner::TopicSelector& topic : topics) {
+                                                      std::optional<std::string> name;
+                                                      if (topic.id.isZero()) name = topic.name;
+                                                      response.topics.push_back({std::move(name), topic.id, failure});
+                                                    }
+                                                    return response;
+                                                  });
 }
 
-kj::Promise<CreatePartitionsResponse> ControllerClient::createPartitions(CreatePartitionsRequest request) {
+kj::Promise<planner::CreatePartitionsResponse> ControllerClient::createPartitions(
+    planner::CreatePartitionsRequest request) {
   std::vector<std::string> names;
-  for (const NewPartitions& topic : request.topics) names.push_back(topic.topic);
-  return expecting<CreatePartitionsResponse>(ask(std::move(request)),
-                                             [names = std::move(names)](const Failure& failure) {
-                                               CreatePartitionsResponse response;
-                                               for (const std::string& name : names)
-                                                 response.topics.push_back({name, failure});
-                                               return response;
-                                             });
+  for (const planner::NewPartitions& topic : request.topics) names.push_back(topic.topic);
+  return expecting<planner::CreatePartitionsResponse>(ask(std::move(request)),
+                                                      [names = std::move(names)](const Failure& failure) {
+                                                        planner::CreatePartitionsResponse response;
+                                                        for (const std::string& name : names)
+                                                          response.topics.push_back({name, failure});
+                                                        return response;
+                                                      });
 }
 
-kj::Promise<AlterConfigsResponse> ControllerClient::alterConfigs(AlterConfigsRequest request) {
+kj::Promise<planner::AlterConfigsResponse> ControllerClient::alterConfigs(planner::AlterConfigsRequest request) {
   std::vector<metadata::ConfigResource> resources;
   for (const auto& resource : request.resources) resources.push_back(resource.resource);
-  return expecting<AlterConfigsResponse>(ask(std::move(request)),
-                                         [resources = std::move(resources)](const Failure& failure) {
-                                           AlterConfigsResponse response;
-                                           for (const auto& resource : resources)
-                                             response.resources.push_back({resource, failure});
-                                           return response;
-                                         });
+  return expecting<planner::AlterConfigsResponse>(ask(std::move(request)),
+                                                  [resources = std::move(resources)](const Failure& failure) {
+                                                    planner::AlterConfigsResponse response;
+                                                    for (const auto& resource : resources)
+                                                      response.resources.push_back({resource, failure});
+                                                    return response;
+                                                  });
 }
 
-kj::Promise<Result<AlterSecurityResponse>> ControllerClient::alterSecurity(AlterSecurityRequest request) {
-  return resulting<AlterSecurityResponse>(ask(std::move(request)));
+kj::Promise<Result<planner::AlterSecurityResponse>> ControllerClient::alterSecurity(
+    planner::AlterSecurityRequest request) {
+  return resulting<planner::AlterSecurityResponse>(ask(std::move(request)));
 }
 
-kj::Promise<Result<void>> ControllerClient::alterLink(AlterLinkRequest request) {
+kj::Promise<Result<void>> ControllerClient::alterLink(planner::AlterLinkRequest request) {
   return resulting<void>(ask(std::move(request)));
 }
 
-kj::Promise<ElectLeadersResponse> ControllerClient::electLeaders(ElectLeadersRequest request) {
+kj::Promise<planner::ElectLeadersResponse> ControllerClient::electLeaders(planner::ElectLeadersRequest request) {
   std::vector<TopicPartition> partitions = request.partitions;
-  return expecting<ElectLeadersResponse>(ask(std::move(request)),
-                                         [partitions = std::move(partitions)](const Failure& failure) {
-                                           ElectLeadersResponse response;
-                                           for (const TopicPartition& partition : partitions)
-                                             response.partitions.push_back({partition, failure});
-                                           return response;
-                                         });
+  return expecting<planner::ElectLeadersResponse>(ask(std::move(request)),
+                                                  [partitions = std::move(partitions)](const Failure& failure) {
+                                                    planner::ElectLeadersResponse response;
+                                                    for (const TopicPartition& partition : partitions)
+                                                      response.partitions.push_back({partition, failure});
+                                                    return response;
+                                                  });
 }
 
-kj::Promise<AlterReassignmentsResponse> ControllerClient::alterReassignments(AlterReassignmentsRequest request) {
+kj::Promise<planner::AlterReassignmentsResponse> ControllerClient::alterReassignments(
+    planner::AlterReassignmentsRequest request) {
   std::vector<TopicPartition> partitions;
   for (const auto& partition : request.partitions) partitions.push_back(partition.partition);
-  return expecting<AlterReassignmentsResponse>(ask(std::move(request)),
-                                               [partitions = std::move(partitions)](const Failure& failure) {
-                                                 AlterReassignmentsResponse response;
-                                                 for (const TopicPartition& partition : partitions)
-                                                   response.partitions.push_back({partition, failure});
-                                                 return response;
-                                               });
+  return expecting<planner::AlterReassignmentsResponse>(ask(std::move(request)),
+                                                        [partitions = std::move(partitions)](const Failure& failure) {
+                                                          planner::AlterReassignmentsResponse response;
+                                                          for (const TopicPartition& partition : partitions)
+                                                            response.partitions.push_back({partition, failure});
+                                                          return response;
+                                                        });
 }
 
-kj::Promise<Result<void>> ControllerClient::updateFeatures(UpdateFeaturesRequest request) {
+kj::Promise<Result<void>> ControllerClient::updateFeatures(planner::UpdateFeaturesRequest request) {
   return resulting<void>(ask(std::move(request)));
 }
-kj::Promise<Result<ProducerIdBlock>> ControllerClient::allocateProducerIds() {
-  return resulting<ProducerIdBlock>(ask(AllocateProducerIdsRequest()));
+kj::Promise<Result<planner::ProducerIdBlock>> ControllerClient::allocateProducerIds() {
+  return resulting<planner::ProducerIdBlock>(ask(planner::AllocateProducerIdsRequest()));
 }
-kj::Promise<Result<RegisteredBroker>> ControllerClient::registerBroker(BrokerRegistration registration) {
-  return resulting<RegisteredBroker>(ask(std::move(registration)));
+kj::Promise<Result<elections::RegisteredBroker>> ControllerClient::registerBroker(
+    elections::BrokerRegistration registration) {
+  return resulting<elections::RegisteredBroker>(ask(std::move(registration)));
 }
-kj::Promise<Result<AlterPartitionsResponse>> ControllerClient::alterPartitions(AlterPartitionsRequest request) {
-  return resulting<AlterPartitionsResponse>(ask(std::move(request)));
-}
-
-kj::Promise<Result<AlterPartitionsResponse>> ControllerClient::withdrawReplicas(WithdrawReplicasRequest request) {
-  return resulting<AlterPartitionsResponse>(ask(std::move(request)));
+kj::Promise<Result<planner::AlterPartitionsResponse>> ControllerClient::alterPartitions(
+    planner::AlterPartitionsRequest request) {
+  return resulting<planner::AlterPartitionsResponse>(ask(std::move(request)));
 }
 
-kj::Promise<Result<AlterPartitionsResponse>> ControllerClient::alterTier(AlterTierRequest request) {
-  return resulting<AlterPartitionsResponse>(ask(std::move(request)));
+kj::Promise<Result<planner::AlterPartitionsResponse>> ControllerClient::withdrawReplicas(
+    planner::WithdrawReplicasRequest request) {
+  return resulting<planner::AlterPartitionsResponse>(ask(std::move(request)));
 }
 
-kj::Promise<Result<AlterPartitionsResponse>> ControllerClient::alterHidden(AlterHiddenRequest request) {
-  return resulting<AlterPartitionsResponse>(ask(std::move(request)));
+kj::Promise<Result<planner::AlterPartitionsResponse>> ControllerClient::alterTier(planner::AlterTierRequest request) {
+  return resulting<planner::AlterPartitionsResponse>(ask(std::move(request)));
+}
+
+kj::Promise<Result<planner::AlterPartitionsResponse>> ControllerClient::alterHidden(
+    planner::AlterHiddenRequest request) {
+  return resulting<planner::AlterPartitionsResponse>(ask(std::move(request)));
 }
 
 kj::Promise<void> ControllerClient::whenLeadersAreCurrent() {

@@ -1,8 +1,8 @@
 #include "controller/local_replica.h"
 
 #include "base/check.h"
-#include "controller/quorum.h"
-#include "controller/safety_settings.h"
+#include "elections/safety_settings.h"
+#include "quorum/quorum.h"
 
 namespace mq::controller {
 
@@ -16,8 +16,8 @@ void LocalReplica::reset() {
   committed_ = metadata::emptyImage();
 }
 
-NodeSettings LocalReplica::ownSettings() const {
-  return {options_.node, safetyOf(options_.config.settings().topicDefaults)};
+elections::NodeSettings LocalReplica::ownSettings() const {
+  return {options_.node, elections::safetyOf(options_.config.settings().topicDefaults)};
 }
 
 std::vector<Record> LocalReplica::decode(Bytes data, std::string_view where) const {
@@ -36,7 +36,7 @@ std::vector<Record> LocalReplica::recordsOf(const raft::Entry& entry) const {
     case raft::EntryType::membership: {
       auto members = raft::decodeMembership(entry.data);
       MQ_CHECK(members.has_value(), entry.index);  // the core has read it
-      records.push_back(clusterRecord(committed_->clusterId(), *members));
+      records.push_back(quorum::clusterRecord(committed_->clusterId(), *members));
       break;
     }
     default:

@@ -7,8 +7,8 @@
 
 #include "controller/controller.h"
 #include "controller/publisher.h"
-#include "controller/raft_driver.h"
 #include "metadata/record.h"
+#include "quorum/raft_driver.h"
 
 namespace mq::controller {
 
@@ -25,13 +25,13 @@ class LocalReplica {
  public:
   LocalReplica(Shard& shard, const ControllerOptions& options, std::vector<MetadataFeed*> feeds);
 
-  void attach(kj::Own<RaftDriver> driver) { driver_ = kj::mv(driver); }
-  void reset();                                         // drops the driver and the image
-  RaftDriver* driver() const { return driver_.get(); }  // null until the quorum is known
+  void attach(kj::Own<quorum::RaftDriver> driver) { driver_ = kj::mv(driver); }
+  void reset();                                                 // drops the driver and the image
+  quorum::RaftDriver* driver() const { return driver_.get(); }  // null until the quorum is known
   const raft::Core& core() const { return driver_->core(); }
   NodeId leader() const { return driver() != nullptr ? core().leader() : kNoNode; }
   bool isSuperseded() const { return driver() != nullptr && core().isSuperseded(); }
-  NodeSettings ownSettings() const;
+  elections::NodeSettings ownSettings() const;
 
   const metadata::ImageRef& image() const { return committed_; }
   // These two throw kj::Exception for data that this version cannot read.
@@ -68,7 +68,7 @@ class LocalReplica {
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> changed_;
   std::optional<kj::Exception> failure_;
   kj::PromiseFulfillerPair<kj::Exception> failed_ = kj::newPromiseAndFulfiller<kj::Exception>();
-  mutable kj::Own<RaftDriver> driver_;
+  mutable kj::Own<quorum::RaftDriver> driver_;
 };
 
 }  // namespace mq::controller

@@ -4,11 +4,11 @@
 
 namespace mq::controller {
 
-void LogReports::add(const metadata::Image& image, const BrokerHeartbeat& heartbeat) {
-  for (const ReplicaLog& log : heartbeat.logs) {
+void LogReports::add(const metadata::Image& image, const elections::BrokerHeartbeat& heartbeat) {
+  for (const elections::ReplicaLog& log : heartbeat.logs) {
     const metadata::Partition* partition = image.partition(log.id);
     if (partition == nullptr || partition->leaderEpoch != log.leaderEpoch) continue;
-    hasNew_ |= reportOf(logs_, heartbeat.id, log.id, log.leaderEpoch) == nullptr;
+    hasNew_ |= elections::reportOf(logs_, heartbeat.id, log.id, log.leaderEpoch) == nullptr;
     logs_[heartbeat.id][log.id] = log;
   }
 }
@@ -32,8 +32,8 @@ void LogReports::markOverdue(const metadata::Image& image, Instant now, Duration
       if (partition.leader != kNoNode) continue;
       const TopicIdPartition id{topic->id, index};
       for (NodeId node : partition.replicas) {
-        if (reportOf(logs_, node, id, partition.leaderEpoch) != nullptr || mayLead(image, node) == MayLead::no ||
-            partition.isAway(node))
+        if (elections::reportOf(logs_, node, id, partition.leaderEpoch) != nullptr ||
+            elections::mayLead(image, node) == elections::MayLead::no || partition.isAway(node))
           continue;
         const auto awaited = before.try_emplace({node, id, partition.leaderEpoch}, now).first;
         if (now - awaited->second < dueWithin) {

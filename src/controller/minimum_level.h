@@ -2,25 +2,24 @@
 // directory and changes nothing, so the operator can still go back to the former release.
 #pragma once
 #include "controller/controller.h"
+#include "quorum/raft_log.h"
 
 namespace mq::controller {
-
-class RaftLog;
 
 bool isBelowMinimumLevel(const metadata::Image& image);
 void warnOfLowLevel(Logger& log, NodeId self);
 
 // The last entry that has lowered the level, of those that the log keeps although its snapshot covers them. 0: none.
-int64_t coveredLowering(const RaftLog& log);
+int64_t coveredLowering(const quorum::RaftLog& log);
 
 struct LowLevelNode {
-  NodeStatus status;  // `mq cluster finalize` needs that of every node
+  quorum::NodeStatus status;  // `mq cluster finalize` needs that of every node
   std::map<NodeId, Address> others;
   std::vector<raft::Replica> voters = {};
 
   // No log has the address of a dedicated controller, and `controllers` need not list it.
   void greeted(NodeId node, const Address& address);
-  NodeStatus statusWithAddresses() const;
+  quorum::NodeStatus statusWithAddresses() const;
 };
 
 // Only reads the metadata log. Nullopt: its level is high enough, or there is no readable log of a cluster; the start

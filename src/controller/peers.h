@@ -1,52 +1,31 @@
 // Peers: how the controller of this node reaches the other nodes. On shard 0; made by broker/ out of peer/.
 #pragma once
-#include <map>
-#include <optional>
-#include <set>
+#include <vector>
 
-#include <kj/async.h>
-
-#include "controller/author.h"
-#include "controller/hand_overs.h"
 #include "controller/requests.h"
-#include "raft/messages.h"
+#include "elections/hand_overs.h"
+#include "quorum/peers.h"
 
 namespace mq::controller {
 
-class Peers {
+class Peers : public quorum::Peers {
  public:
-  virtual ~Peers() noexcept(false) {}
-  // All other nodes, and where they are.
-  virtual void setPeers(const std::map<NodeId, Address>& peers) = 0;
-  // Only connections to and from these nodes stay open, so directoryOf() and refusedAt() know only about those.
-  virtual void setVoters(std::set<NodeId> voters) = 0;
-  virtual void send(const raft::Message& message) = 0;  // dropped when it cannot go now
-  // The nodes to which a live connection is still carrying many bytes of entries or of a snapshot.
-  virtual std::vector<NodeId> stillReceiving() const { return {}; }
-  // Rejected when the node cannot be reached, or does not answer in time.
-  virtual kj::Promise<NodeStatus> status(NodeId node, Duration limit) = 0;
-  virtual kj::Promise<NodeStatus> join(NodeId node, JoinRequest request, Duration limit) = 0;
   // notController: it does not lead, or was not reached, so nothing was done; requestTimedOut: it may have been done.
   virtual kj::Promise<Result<Answered>> ask(NodeId node, const Request& request, Duration limit,
                                             SignedTicket ticket) = 0;
   // The leader may be this node. It returns those that are ready. One whose process has ended cannot prepare
   // anything, and counts as ready.
-  virtual kj::Promise<std::vector<HandOver>> prepareHandOvers(NodeId, const std::vector<HandOver>& all) { return all; }
+  virtual kj::Promise<std::vector<elections::HandOver>> prepareHandOvers(NodeId,
+                                                                         const std::vector<elections::HandOver>& all) {
+    return all;
+  }
   // The broker may be this node. It fails within seconds if the broker is silent.
-  virtual kj::Promise<Result<SpaceReport>> measure(NodeId) { return Result<SpaceReport>(Error::brokerNotAvailable); }
+  virtual kj::Promise<Result<balance::SpaceReport>> measure(NodeId) {
+    return Result<balance::SpaceReport>(Error::brokerNotAvailable);
+  }
   // A response in the form in which it travels between nodes. Both may throw kj::Exception.
   virtual Buffer encode(const Result<Answered>& answer) const = 0;
   virtual Result<Answered> decode(Bytes answer) const = 0;
-  // Whose metadata log answers there now; nullopt: it is away.
-  virtual std::optional<Uuid> directoryOf(NodeId node) const = 0;
-  // When the connection to it broke; nullopt: it is connected, or never was.
-  virtual std::optional<Instant> lostAt(NodeId) const { return std::nullopt; }
-  // Its process has ended: the connection closed, and its host refused another one at that time; nullopt: not so.
-  virtual std::optional<Instant> refusedAt(NodeId node) const = 0;
-  // The node has accepted this process earlier, and now refuses it because another one is connected under its id.
-  virtual bool hasReplacedUs(NodeId) const { return false; }
-  // The last attempt to connect has found a release that this one refuses.
-  virtual bool isTooOld(NodeId) const { return false; }
 };
 
 }  // namespace mq::controller

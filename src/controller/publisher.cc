@@ -25,10 +25,10 @@ void Publisher::publish(std::vector<metadata::Applied> updates) {
   tasks_.add(published_.addBranch());
 }
 
-void Publisher::remember(const std::vector<Event>& events) {
-  for (const Event& event : events) {
+void Publisher::remember(const std::vector<planner::Event>& events) {
+  for (const planner::Event& event : events) {
     eventCounts_[event.kind] += std::max<size_t>(event.count, 1);
-    if (event.kind == kUncleanElection) shard_.log().warning("unclean-election", "{}", event.text);
+    if (event.kind == planner::kUncleanElection) shard_.log().warning("unclean-election", "{}", event.text);
     if (eventLog_ != nullptr) eventLog_->add(event);
   }
 }

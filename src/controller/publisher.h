@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "controller/events.h"
 #include "controller/metadata_feed.h"
+#include "planner/events.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 
@@ -19,15 +19,15 @@ class Publisher {
   kj::Promise<void> published() { return published_.addBranch(); }  // all so far, on every shard
   int64_t offset() const { return offset_; }                        // of the newest image that every shard has
 
-  void setEventLog(EventLog* log) { eventLog_ = log; }
-  void remember(const std::vector<Event>& events);
+  void setEventLog(planner::EventLog* log) { eventLog_ = log; }
+  void remember(const std::vector<planner::Event>& events);
   uint64_t eventCount(std::string_view kind) const;
 
  private:
   Shard& shard_;
   std::vector<MetadataFeed*> feeds_;
   int64_t offset_ = 0;
-  EventLog* eventLog_ = nullptr;
+  planner::EventLog* eventLog_ = nullptr;
   std::map<std::string, uint64_t, std::less<>> eventCounts_;                     // by kind
   kj::ForkedPromise<void> published_ = kj::Promise<void>(kj::READY_NOW).fork();  // the latest; ends after those before
   Tasks tasks_;

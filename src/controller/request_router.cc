@@ -16,19 +16,19 @@ bool isOneOf(const Request& request) {
 }
 
 bool isRepeatable(const Request& request) {
-  return isOneOf<DescribeQuorumRequest, DescribeBalanceRequest, BrokerHeartbeat>(request);
+  return isOneOf<quorum::DescribeQuorumRequest, balance::DescribeBalanceRequest, elections::BrokerHeartbeat>(request);
 }
 
 // The brokers that send these settle an unknown outcome by epochs.
 bool isSettledBySender(const Request& request) {
-  return isOneOf<BrokerRegistration, NodeSettings, AlterPartitionsRequest, WithdrawReplicasRequest, AlterTierRequest,
-                 AlterHiddenRequest>(request);
+  return isOneOf<elections::BrokerRegistration, elections::NodeSettings, planner::AlterPartitionsRequest,
+                 planner::WithdrawReplicasRequest, planner::AlterTierRequest, planner::AlterHiddenRequest>(request);
 }
 
 // A change of voters is an entry without records, so it has no receipt.
 bool showsVoterChange(const metadata::Image& image, const Request& request) {
-  const auto* change = std::get_if<ChangeVoterRequest>(&request);
-  if (change == nullptr || hasLostVote(image, change->id)) return false;
+  const auto* change = std::get_if<quorum::ChangeVoterRequest>(&request);
+  if (change == nullptr || quorum::hasLostVote(image, change->id)) return false;
   return std::ranges::count(change->isVoter ? image.voters() : image.observers(), change->id, &metadata::Voter::id) > 0;
 }
 
@@ -38,7 +38,7 @@ Failure unknownOutcome() {
 
 }  // namespace
 
-Co<Result<Answered>> RequestRouter::ask(Request request, Duration limit, Author author) {
+Co<Result<Answered>> RequestRouter::ask(Request request, Duration limit, planner::Author author) {
   const Instant end = shard_.now() + limit;
   Result<Answered> answer = co_await askWithoutApplying(std::move(request), limit, std::move(author));
   if (answer && !co_await local_.isReached(answer->offset, end))
@@ -46,7 +46,7 @@ Co<Result<Answered>> RequestRouter::ask(Request request, Duration limit, Author 
   co_return answer;
 }
 
-Co<Result<Answered>> RequestRouter::askWithoutApplying(Request request, Duration limit, Author author) {
+Co<Result<Answered>> RequestRouter::askWithoutApplying(Request request, Duration limit, planner::Author author) {
   const Instant end = shard_.now() + limit;
   while (true) {
     local_.checkOpen();
@@ -61,7 +61,7 @@ Co<Result<Answered>> RequestRouter::askWithoutApplying(Request request, Duration
   }
 }
 
-Co<Result<Answered>> RequestRouter::attempt(const Request& request, Instant end, const Author& author) {
+Co<Result<Answered>> RequestRouter::attempt(const Request& request, Instant end, const planner::Author& author) {
   if (peers_ == nullptr || local_.leader() == kNoNode || isSettledBySender(request))
     co_return co_await send(request, end, {{}, author});
   if (isRepeatable(request)) {
@@ -73,7 +73,7 @@ Co<Result<Answered>> RequestRouter::attempt(const Request& request, Instant end,
   co_return co_await attemptOnce(request, end, author);
 }
 
-Co<Result<Answered>> RequestRouter::attemptOnce(const Request& request, Instant end, const Author& author) {
+Co<Result<Answered>> RequestRouter::attemptOnce(const Request& request, Instant end, const planner::Author& author) {
   const SignedTicket ticket{{shard_.random().next(), local_.core().term()}, author};
   const auto outcomes = outcomes_;
   const Outcome& outcome = (*outcomes)[ticket.id];

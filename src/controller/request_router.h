@@ -17,8 +17,8 @@ class RequestRouter {
       : shard_(shard), self_(self), local_(local), active_(active), peers_(peers) {}
 
   // As those of Controller.
-  Co<Result<Answered>> ask(Request request, Duration limit, Author author = {});
-  Co<Result<Answered>> askWithoutApplying(Request request, Duration limit, Author author = {});
+  Co<Result<Answered>> ask(Request request, Duration limit, planner::Author author = {});
+  Co<Result<Answered>> askWithoutApplying(Request request, Duration limit, planner::Author author = {});
   int64_t answeredOffset() const { return answeredOffset_; }  // in the last response of an active controller
 
   void applying(const raft::Entry& entry);
@@ -27,8 +27,8 @@ class RequestRouter {
  private:
   using Outcome = std::optional<Result<Answered>>;  // as far as the log tells it
 
-  Co<Result<Answered>> attempt(const Request& request, Instant end, const Author& author);
-  Co<Result<Answered>> attemptOnce(const Request& request, Instant end, const Author& author);
+  Co<Result<Answered>> attempt(const Request& request, Instant end, const planner::Author& author);
+  Co<Result<Answered>> attemptOnce(const Request& request, Instant end, const planner::Author& author);
   kj::Promise<Result<Answered>> send(const Request& request, Instant end, SignedTicket ticket);
   Co<Result<Answered>> whenTermIsOver(int64_t term);
 

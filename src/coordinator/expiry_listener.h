@@ -3,7 +3,7 @@
 #include <functional>
 #include <string_view>
 
-#include "controller/changes.h"
+#include "planner/changes.h"
 
 namespace mq::coordinator {
 
@@ -12,6 +12,6 @@ inline constexpr std::string_view kTransactionExpired = "transaction-expired", k
 // its name, and the time of the deletion as `from`.
 inline constexpr std::string_view kKeptOffsetsLost = "kept-offsets-lost";
 
-using ExpiryListener = std::function<void(std::string_view kind, controller::Changes changes)>;
+using ExpiryListener = std::function<void(std::string_view kind, planner::Changes changes)>;
 
 }  // namespace mq::coordinator

@@ -663,9 +663,9 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
   const bool isSimple = !group.consumer && classic.protocolType().empty();
   const WallMs emptySince = group.consumer ? group.consumer->emptySince() : classic.stateSince();
   size_t kept = 0, deleted = 0;
-  controller::Changes expired;
+  planner::Changes expired;
   for (const auto& [name, topic] : group.offsets.topics()) {
-    std::vector<controller::Change::Value> forgotten;
+    std::vector<planner::Change::Value> forgotten;
     const bool moves = keepOffsets(id, name, topic, now, effects);
     const bool isGone = moves || (!topic.id.isZero() && now.image.wasDeleted(topic.id));
     std::optional<bool> isUnused;
@@ -688,8 +688,7 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
     }
     if (forgotten.empty()) continue;
     const std::string lead = fmt::format("offsets of group {} expired after offsets.retention.minutes", quoteShort(id));
-    expired.push_back(
-        {.subject = "group:" + id, .summary = controller::summaryOfValues(lead, forgotten), .topic = name});
+    expired.push_back({.subject = "group:" + id, .summary = planner::summaryOfValues(lead, forgotten), .topic = name});
   }
   if (!expired.empty() && settings_.onExpiry)
     effects.deeds.emplace_back(std::bind_front(settings_.onExpiry, kOffsetsExpired, std::move(expired)));

@@ -120,20 +120,20 @@ bool Groups::hasRoomToKeep(const TopicId& topic, const metadata::Image& image) c
 
 void Groups::reportLostOffsets(const std::string& id, const std::string& name, const CommittedOffsets::Topic& topic,
                                const Now& now, Effects& effects) const {
-  std::vector<controller::Change::Value> offsets;
+  std::vector<planner::Change::Value> offsets;
   offsets.reserve(topic.entries.size());
   for (const CommittedOffsets::Entry& entry : topic.entries)
     offsets.push_back({fmt::format("{}:{}", name, entry.partition), fmt::to_string(entry.offset.value()), {}});
-  const std::string summary = controller::summaryOfValues(
+  const std::string summary = planner::summaryOfValues(
       fmt::format("offsets of group {} in a deleted topic were dropped, because client.state.max.bytes was filling up",
                   quoteShort(id)),
       offsets);
   effects.notes.push_back({std::string(kKeptOffsetsLost), summary});
   if (!settings_.onExpiry) return;
-  controller::Change change{.subject = "group:" + id, .summary = summary, .topic = name};
+  planner::Change change{.subject = "group:" + id, .summary = summary, .topic = name};
   if (const metadata::KeptTopicRef kept = now.image.keptTopic(topic.id))
     change.values.push_back({topic.id.toString(), fmt::to_string(kept->deleted.value()), {}});
-  effects.deeds.emplace_back(std::bind_front(settings_.onExpiry, kKeptOffsetsLost, controller::Changes{change}));
+  effects.deeds.emplace_back(std::bind_front(settings_.onExpiry, kKeptOffsetsLost, planner::Changes{change}));
 }
 
 bool Groups::keepOffsets(const std::string& id, const std::string& name, const CommittedOffsets::Topic& topic,

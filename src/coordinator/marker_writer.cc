@@ -130,7 +130,7 @@ Co<void> MarkerWriter::run(EndedTransaction ended) {
 Co<void> MarkerWriter::keepCommit(const EndedTransaction& ended, const std::string& name, const AddedTopic& topic) {
   controller::ControllerClient client =
       controller::ControllerClient(shard_, *node_.controller).within(static_cast<int32_t>(kRemoteWithin / 1ms));
-  const controller::KeepCommitRequest request{topic.id, topic.restoredEpoch, ended.producer.id};
+  const planner::KeepCommitRequest request{topic.id, topic.restoredEpoch, ended.producer.id};
   Result<controller::Answered> kept = Error::requestTimedOut;
   // It waits for a controller as a marker waits for a leader. One of 0.10.0 lets the request fail sooner.
   for (Instant end = shard_.now(); !kept && shard_.now() >= end;) {

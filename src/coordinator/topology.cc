@@ -5,7 +5,7 @@
 
 #include "base/escape.h"
 #include "base/wording.h"
-#include "controller/planner.h"
+#include "planner/planner.h"
 
 namespace mq::coordinator {
 namespace {
@@ -134,7 +134,7 @@ Result<void> checkSubtopology(const wire::StreamsGroupHeartbeatRequest::Subtopol
     return invalid(fmt::format("has an id of more than {} bytes", kSubtopologyIdBytesMax));
   if (part.sourceTopics.empty() && part.repartitionSourceTopics.empty()) return invalid("has no source topic");
   for (const std::string& name : allTopicsOf(part)) {
-    if (!controller::checkTopicName(name)) return invalid("has the invalid topic name " + quoteShort(name));
+    if (!planner::checkTopicName(name)) return invalid("has the invalid topic name " + quoteShort(name));
     if (metadata::isInternal(name)) return invalid("uses the broker's internal topic " + name);
   }
   for (const auto& topic : part.stateChangelogTopics)

@@ -499,11 +499,11 @@ void Transactions::abortTimedOut(const Now& now, Effects& effects) {
     }
     ++counters_.timedOut;
     if (settings_.onExpiry) {
-      controller::Changes aborted{{.subject = "transaction:" + id,
-                                   .summary = fmt::format("the transaction of {} was aborted, because it was open for "
-                                                          "longer than its transaction.timeout.ms of {}",
-                                                          quoteShort(id), transaction.timeoutMs),
-                                   .note = "End transactions sooner, or raise that setting in the producer."}};
+      planner::Changes aborted{{.subject = "transaction:" + id,
+                                .summary = fmt::format("the transaction of {} was aborted, because it was open for "
+                                                       "longer than its transaction.timeout.ms of {}",
+                                                       quoteShort(id), transaction.timeoutMs),
+                                .note = "End transactions sooner, or raise that setting in the producer."}};
       effects.deeds.emplace_back(std::bind_front(settings_.onExpiry, kTransactionExpired, std::move(aborted)));
     }
     effects.notes.push_back(

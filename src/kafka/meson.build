@@ -28,7 +28,7 @@ kafka_sources = custom_target(kwargs: joined, input: files(
 ))
 subdir('handlers')
 kafka_uses = [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, controller_dep, replica_dep,
-              coordinator_dep, security_dep, admin_dep]
+              coordinator_dep, security_dep, admin_dep, telemetry_dep]
 kafka_common = {'cpp_pch': 'pch/precompiled.h', 'include_directories': src_inc, 'dependencies': kafka_uses}
 kafka_lib = static_library('kafka', kafka_sources, cpp_args: profile_args, kwargs: kafka_common)
 kafka_cold_lib = static_library('kafka_cold', kafka_cold_sources, override_options: cold_options, kwargs: kafka_common)

@@ -1,7 +1,7 @@
 #include "link/copier.h"
 
-#include "controller/dynamic_config.h"
 #include "link/link_copier.h"
+#include "planner/dynamic_config.h"
 
 namespace mq::link {
 
@@ -49,7 +49,7 @@ class Copier::Impl {
 
  private:
   Duration syncInterval() const {
-    const config::BrokerConfig current = controller::configOf(options_.node, options_.config, *feed_.image());
+    const config::BrokerConfig current = planner::configOf(options_.node, options_.config, *feed_.image());
     return std::chrono::milliseconds(current.settings().linkSyncMs);
   }
 

@@ -167,7 +167,7 @@ Co<void> GroupSync::copyIfPossible(std::string group, AtSource& seen) {
 
 // Links a group again if its offsets change at the source while it has no members here.
 Co<Result<void>> GroupSync::watchMoved(int32_t coordinator, std::string group) {
-  using Kind = controller::AlterLinkRequest::Kind;
+  using Kind = planner::AlterLinkRequest::Kind;
   const auto storedState = [&] {
     const metadata::LinkItemState* state = context_.image().links().item(link_, metadata::LinkItem::Kind::group, group);
     return state != nullptr ? AtSource(*state) : std::nullopt;
@@ -192,8 +192,8 @@ Co<Result<void>> GroupSync::watchMoved(int32_t coordinator, std::string group) {
   const bool runsAtSource = stored && !local->hasMembers && std::ranges::any_of(changed, [&](const auto& entry) {
                               return hasWorkedAtSource(entry.first, entry.second, *local);
                             });
-  controller::AlterLinkRequest request{.kind = runsAtSource ? Kind::reclaimGroups : Kind::setItems,
-                                       .link = {.name = link_}};
+  planner::AlterLinkRequest request{.kind = runsAtSource ? Kind::reclaimGroups : Kind::setItems,
+                                    .link = {.name = link_}};
   if (runsAtSource)
     request.groups.push_back(group);
   else
@@ -349,7 +349,7 @@ Co<Result<void>> GroupSync::checkSourceTopics(std::set<std::string> names) {
 }
 
 kj::Promise<Result<void>> GroupSync::markMoved(const std::string& group, const AtSource& seen) {
-  return context_.controller().alterLink({.kind = controller::AlterLinkRequest::Kind::releaseGroups,
+  return context_.controller().alterLink({.kind = planner::AlterLinkRequest::Kind::releaseGroups,
                                           .link = {.name = link_},
                                           .groups = {group},
                                           .items = {{{metadata::LinkItem::Kind::group, group}, seen}}});

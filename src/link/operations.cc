@@ -28,19 +28,19 @@ Co<Result<Plan>> createLink(admin::Context& context, const admin::Principal& pri
     co_return plan.failure();
   }
   link.sourceCluster = plan->sourceCluster;
-  controller::AlterLinkRequest request{.link = std::move(link), .validateOnly = isDryRun};
+  planner::AlterLinkRequest request{.link = std::move(link), .validateOnly = isDryRun};
   const Result<void> created = co_await changeLink(context, principal, kCreateAction, std::move(request));
   if (!created) co_return created.failure();
   co_return std::move(plan);
 }
 
 Co<Result<void>> changeLink(admin::Context& context, const admin::Principal& principal, std::string_view action,
-                            controller::AlterLinkRequest request) {
+                            planner::AlterLinkRequest request) {
   if (auto allowed = context.authorize(principal, security::onCluster(admin::Operation::alter)); !allowed)
     co_return allowed.failure();
   const bool isAltered = action == kCreateAction && context.image().links().byName.find(request.link.name) != nullptr;
   // The event names only the topics that a pause or a resume changes, so that its undo leaves the others alone.
-  using Kind = controller::AlterLinkRequest::Kind;
+  using Kind = planner::AlterLinkRequest::Kind;
   std::set<std::string> unchanged;
   for (const auto& topic : request.topics) {
     const metadata::LinkedTopicRef linked = topicOfLink(context.image(), request.link.name, topic.name);

@@ -10,6 +10,6 @@ Co<Result<Plan>> createLink(admin::Context& context, const admin::Principal& pri
                             bool isDryRun);
 // `action` names the change in the audit trail.
 Co<Result<void>> changeLink(admin::Context& context, const admin::Principal& principal, std::string_view action,
-                            controller::AlterLinkRequest request);
+                            planner::AlterLinkRequest request);
 
 }  // namespace mq::link

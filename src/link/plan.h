@@ -47,7 +47,7 @@ struct Plan {
   std::string sourceCluster = {};
   std::vector<PlannedTopic> topics = {};  // only those that are new or differ, like the ACLs and quotas
   std::vector<metadata::Acl> acls = {}, removedAcls = {};
-  std::vector<controller::AlterSecurityRequest::Quota> quotas = {};
+  std::vector<planner::AlterSecurityRequest::Quota> quotas = {};
   std::vector<metadata::LinkItemChange> items = {};
   std::vector<std::string> groups = {};  // whose offsets are copied; only previewLink() lists them
 
@@ -70,7 +70,7 @@ Co<Result<Plan>> previewLink(admin::Context& context, metadata::Link link);
 // It goes on after a failure where it can, and returns the first one.
 Co<Result<void>> applyPlan(admin::Context& context, std::string link, const Plan& plan);
 
-std::string toString(const controller::AlterSecurityRequest::Quota& quota);  // "user=ann: producer_byte_rate=1000"
+std::string toString(const planner::AlterSecurityRequest::Quota& quota);  // "user=ann: producer_byte_rate=1000"
 // The texts of the differences. The last one counts the rest if there are many.
 std::vector<std::string> differenceLines(const Plan& plan);
 

@@ -42,16 +42,16 @@ class PlanApplier {
   // In one entry of the metadata log, so that no Allow exists without its Deny.
   Co<void> copyAccess(const Plan& plan) {
     if (plan.acls.empty() && plan.quotas.empty() && plan.items.empty()) co_return;
-    controller::AlterSecurityRequest access{.createAcls = plan.acls, .quotas = plan.quotas};
+    planner::AlterSecurityRequest access{.createAcls = plan.acls, .quotas = plan.quotas};
     for (const metadata::Acl& acl : plan.removedAcls)
       access.deleteAcls.push_back(
           {acl.resource, acl.pattern, acl.name, acl.principal, acl.host, acl.operation, acl.permission});
     Result<void> stored;
     if (!plan.items.empty()) {
-      controller::AlterLinkRequest request{.kind = controller::AlterLinkRequest::Kind::setItems,
-                                           .link = {.name = link_},
-                                           .items = plan.items,
-                                           .access = std::move(access)};
+      planner::AlterLinkRequest request{.kind = planner::AlterLinkRequest::Kind::setItems,
+                                        .link = {.name = link_},
+                                        .items = plan.items,
+                                        .access = std::move(access)};
       stored = co_await asLink().alterLink(std::move(request));
     } else if (const auto altered = co_await asLink().alterSecurity(std::move(access)); !altered) {
       stored = altered.failure();
@@ -72,8 +72,7 @@ class PlanApplier {
   }
 
   Co<void> addPartitions(const PlannedTopic& topic) {
-    controller::AlterLinkRequest request{.kind = controller::AlterLinkRequest::Kind::addTopics,
-                                         .link = {.name = link_}};
+    planner::AlterLinkRequest request{.kind = planner::AlterLinkRequest::Kind::addTopics, .link = {.name = link_}};
     request.topics.push_back({.name = topic.name, .sourceId = topic.sourceId});
     auto& added = request.topics.back();
     for (const auto& setting : topic.settings) added.configs.push_back({setting.first, setting.second});
@@ -85,7 +84,7 @@ class PlanApplier {
   }
 
   Co<void> changeSettings(const PlannedTopic& topic) {
-    controller::AlterConfigsRequest request;
+    planner::AlterConfigsRequest request;
     request.resources.push_back({.resource = {metadata::ResourceType::topic, topic.name}});
     std::vector<std::string> changes;
     for (const auto& setting : topic.settings) {
@@ -105,7 +104,7 @@ class PlanApplier {
 
 }  // namespace
 
-std::string toString(const controller::AlterSecurityRequest::Quota& quota) {
+std::string toString(const planner::AlterSecurityRequest::Quota& quota) {
   return fmt::format("{}: {}={}", security::entityName(quota.entity), quota.key,
                      quota.value ? fmt::to_string(*quota.value) : "none");
 }

@@ -12,7 +12,7 @@ namespace mq::link {
 
 class Proposer {
  public:
-  using Request = controller::AlterLinkRequest;
+  using Request = planner::AlterLinkRequest;
 
   Proposer(Shard& shard, NodeId self, controller::ControllerClient controller)
       : shard_(shard), self_(self), controller_(controller), tasks_(shard.log(), "link-task-failed") {}

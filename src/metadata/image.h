@@ -152,11 +152,11 @@ enum class ResourceType : int8_t {
   brokerLogger = 8,
   clientMetrics = 16,
   group = 32,
-  limit = 48,      // on the topics whose names begin with the resource's name; see controller/topic_limits.h
+  limit = 48,      // on the topics whose names begin with the resource's name; see planner/topic_limits.h
   bounds = 49,     // the settings that a limit has given the topic with this id
   nodeFile = 64,   // the safety settings that a node was started with
   lostVote = 65,   // the node was a voter and has returned with a new disk
-  unsynced = 66,   // see controller/unsynced_brokers.h
+  unsynced = 66,   // see elections/unsynced_brokers.h
   tierStore = 80,  // see store_claim.h
 };
 

@@ -4,6 +4,10 @@
 
 namespace mq::peer {
 
+using namespace elections;
+using namespace balance;
+using namespace planner;
+using namespace quorum;
 using namespace controller;
 
 // --- common parts
@@ -129,11 +133,11 @@ void members(Fields& field, NodeSettings& settings) {
 }
 
 MQ_MEMBERS(ReplicaLog, id, leaderEpoch, lastEpoch, lastEpochStart, start, highWatermark, end)
-void members(Fields& field, controller::ImpairedDisk& disk) {
+void members(Fields& field, elections::ImpairedDisk& disk) {
   MQ_FIELDS(disk, pace, shortage, replicas);
   if (!field.isReading()) return;
-  disk.pace = std::min(disk.pace, controller::Pace::stalled);
-  disk.shortage = std::min(disk.shortage, storage::DiskShortage::exhausted);
+  disk.pace = std::min(disk.pace, elections::Pace::stalled);
+  disk.shortage = std::min(disk.shortage, DiskShortage::exhausted);
   std::ranges::sort(disk.replicas);
 }
 void members(Fields& field, Vitals& vitals) {
@@ -141,12 +145,12 @@ void members(Fields& field, Vitals& vitals) {
   if (field.isPresent("disks", !vitals.disks.empty())) field("disks", vitals.disks);
   if (!field.isReading()) return;
   constexpr size_t kCauseBytesMax = 500;  // it is stored in the metadata
-  vitals.pace = std::min(vitals.pace, controller::Pace::stalled);
+  vitals.pace = std::min(vitals.pace, elections::Pace::stalled);
   vitals.cause = vitals.cause.substr(0, kCauseBytesMax);
-  vitals.shortage = std::min(vitals.shortage, storage::DiskShortage::exhausted);
+  vitals.shortage = std::min(vitals.shortage, DiskShortage::exhausted);
 }
 MQ_MEMBERS(BrokerLoad::Partition, id, bytesPerSecond)
-MQ_MEMBERS(controller::HandOver, id, leaderEpoch, successor)
+MQ_MEMBERS(elections::HandOver, id, leaderEpoch, successor)
 void members(Fields& field, BrokerHeartbeat& beat) {
   field("id", beat.id, {.min = 0});
   MQ_FIELDS(beat, epoch, offset, wantsStop);
@@ -258,9 +262,9 @@ MQ_MEMBERS(EraseRecordsRequest, topic)
 
 // --- deleted topics
 
-MQ_MEMBERS(storage::OpenTransaction, producer, first)
-MQ_MEMBERS(storage::KeptCopy, partition, start, end, highWatermark, lastEpoch, lastEpochStart, formerStart, formerEnd,
-           wasOpen, isDamaged, transactions)
+MQ_MEMBERS(KeptCopy::Transaction, producer, first)
+MQ_MEMBERS(KeptCopy, partition, start, end, highWatermark, lastEpoch, lastEpochStart, formerStart, formerEnd, wasOpen,
+           isDamaged, transactions)
 MQ_MEMBERS(KeptReport, broker, brokerEpoch, copies)
 MQ_MEMBERS(RestoreKeptTopicRequest, id, name, keepsAll, acceptsLoss, reports, replaces)
 MQ_MEMBERS(EraseKeptTopicsRequest, topics)

@@ -5,20 +5,24 @@
 // message: ids of another length, enumerators and ranges that are none, kinds that a newer node has. What a client may
 // get wrong (names, counts, node ids that do not exist) passes: the controller answers that.
 #pragma once
+#include "balance/requests.h"
 #include "controller/requests.h"
+#include "elections/hand_overs.h"
 #include "peer/controller.capnp.h"
 #include "peer/fields.h"
+#include "planner/requests.h"
+#include "quorum/requests.h"
 
 namespace mq::peer {
 
 void members(Fields& field, TopicIdPartition& id);
-void members(Fields& field, controller::HandOver& handOver);
-void members(Fields& field, controller::KeptReport& report);
-void members(Fields& field, controller::SpaceReport& report);
+void members(Fields& field, elections::HandOver& handOver);
+void members(Fields& field, planner::KeptReport& report);
+void members(Fields& field, balance::SpaceReport& report);
 void members(Fields& field, controller::Request& request);
 void members(Fields& field, Result<controller::Answered>& answer);
-void members(Fields& field, controller::NodeStatus& status);
-void members(Fields& field, controller::JoinRequest& request);
+void members(Fields& field, quorum::NodeStatus& status);
+void members(Fields& field, quorum::JoinRequest& request);
 void members(Fields& field, Result<void>& status);
 
 // Copies the failure of `result`, if it has one, to or from the Status `name`.

@@ -88,18 +88,18 @@ class Link::Impl {
     co_return shard_.now() - begin;
   }
 
-  Co<controller::NodeStatus> status(Duration limit) {
+  Co<quorum::NodeStatus> status(Duration limit) {
     if (!isUp()) throw disconnected(whyAway());
     auto answer = co_await answerOf(limit, up_->services.statusRequest().send());
-    co_return readFields<controller::NodeStatus>(answer.getStatus());
+    co_return readFields<quorum::NodeStatus>(answer.getStatus());
   }
 
-  Co<controller::NodeStatus> join(const controller::JoinRequest& request, Duration limit) {
+  Co<quorum::NodeStatus> join(const quorum::JoinRequest& request, Duration limit) {
     if (!isUp()) throw disconnected(whyAway());
     auto call = up_->services.joinRequest();
     writeFields(call.initRequest(), request);
     auto answer = co_await answerOf(limit, call.send());
-    co_return readFields<controller::NodeStatus>(answer.getStatus());
+    co_return readFields<quorum::NodeStatus>(answer.getStatus());
   }
 
   kj::Promise<Result<controller::Answered>> ask(const controller::Request& request, Duration limit,
@@ -390,8 +390,8 @@ bool Link::isIdInUse() const { return impl_->whyNotConnected() == Cause::nodeIdI
 bool Link::isTooOld() const { return impl_->whyNotConnected() == Cause::peerTooOld; }
 void Link::onChange(std::function<void()> call) { impl_->onChange(std::move(call)); }
 kj::Promise<Duration> Link::ping(Duration limit) { return impl_->ping(limit); }
-kj::Promise<controller::NodeStatus> Link::status(Duration limit) { return impl_->status(limit); }
-kj::Promise<controller::NodeStatus> Link::join(const controller::JoinRequest& request, Duration limit) {
+kj::Promise<quorum::NodeStatus> Link::status(Duration limit) { return impl_->status(limit); }
+kj::Promise<quorum::NodeStatus> Link::join(const quorum::JoinRequest& request, Duration limit) {
   return impl_->join(request, limit);
 }
 kj::Promise<Result<controller::Answered>> Link::ask(const controller::Request& request, Duration limit,

@@ -13,11 +13,12 @@
 #include <optional>
 #include <string>
 
-#include "controller/author.h"
 #include "controller/requests.h"
 #include "peer/identity.h"
 #include "peer/methods.h"
 #include "peer/server_options.h"
+#include "planner/author.h"
+#include "quorum/requests.h"
 #include "raft/messages.h"
 #include "runtime/shard.h"
 
@@ -86,8 +87,8 @@ class Link {
   // How long the other side took to answer. Rejected when it is away (DISCONNECTED) or too slow (OVERLOADED).
   kj::Promise<Duration> ping(Duration limit);
   // What the other side knows of its cluster; wants it to let this node in. Rejected as ping().
-  kj::Promise<controller::NodeStatus> status(Duration limit);
-  kj::Promise<controller::NodeStatus> join(const controller::JoinRequest& request, Duration limit);
+  kj::Promise<quorum::NodeStatus> status(Duration limit);
+  kj::Promise<quorum::NodeStatus> join(const quorum::JoinRequest& request, Duration limit);
   // Asks the controller there. Never rejected: notController when it is away or does not know such a request (nothing
   // was done), invalidRequest when it is larger than a message may be, requestTimedOut when the connection or the
   // patience ended before the answer (what was asked may still come to be).

@@ -68,13 +68,13 @@ void logSizesResults(Fields& field, Result<std::vector<int64_t>>& sizes) {
   if (sizes) field("sizes", *sizes);
 }
 
-void handOverParameters(Fields& field, std::vector<controller::HandOver>& handOvers) { field("handOvers", handOvers); }
+void handOverParameters(Fields& field, std::vector<elections::HandOver>& handOvers) { field("handOvers", handOvers); }
 void handOverResults(Fields& field, Result<ReadyHandOvers>& result) {
   Result<void> status = !result               ? result.failure()
                         : result->has_value() ? Result<void>(Error::requestTimedOut)
                                               : Result<void>();
-  std::vector<controller::HandOver> ready =
-      result ? result->value_or(std::vector<controller::HandOver>()) : std::vector<controller::HandOver>();
+  std::vector<elections::HandOver> ready =
+      result ? result->value_or(std::vector<elections::HandOver>()) : std::vector<elections::HandOver>();
   field("status", status);
   field("ready", ready);
   if (field.isReading() && !status) result = ReadyHandOvers(std::move(ready));
@@ -116,12 +116,12 @@ const Method<replica::CopyRequest, Buffer> kCopy = {"copy", Channel::bulk, Error
                                                     copyResults};
 const Method<std::vector<replica::CopyRequest>, std::vector<int64_t>> kLogSizes = {
     "logSizes", Channel::control, std::nullopt, logSizesParameters, logSizesResults};
-const Method<std::vector<controller::HandOver>, ReadyHandOvers> kPrepareHandOvers = {
+const Method<std::vector<elections::HandOver>, ReadyHandOvers> kPrepareHandOvers = {
     "prepareHandOvers", Channel::control, std::nullopt, handOverParameters, handOverResults};
 const Method<ApiCall, std::string> kCallApi = {"callApi", Channel::bulk, std::nullopt, apiParameters, apiResults};
-const Method<KeptInspection, controller::KeptReport> kInspectKept = {"inspectKept", Channel::bulk, std::nullopt,
-                                                                     keptParameters, reportResults};
-const Method<std::monostate, controller::SpaceReport> kMeasure = {"measure", Channel::bulk, std::nullopt, noParameters,
-                                                                  reportResults};
+const Method<KeptInspection, planner::KeptReport> kInspectKept = {"inspectKept", Channel::bulk, std::nullopt,
+                                                                  keptParameters, reportResults};
+const Method<std::monostate, balance::SpaceReport> kMeasure = {"measure", Channel::bulk, std::nullopt, noParameters,
+                                                               reportResults};
 
 }  // namespace mq::peer

@@ -3,11 +3,12 @@
 #include <functional>
 #include <optional>
 
-#include "controller/hand_overs.h"
-#include "controller/requests.h"
+#include "balance/requests.h"
 #include "coordinator/remote.h"
+#include "elections/hand_overs.h"
 #include "peer/api_call.h"
 #include "peer/identity.h"
+#include "planner/requests.h"
 #include "replica/replication.h"
 
 namespace mq::peer {
@@ -36,14 +37,14 @@ extern const Method<coordinator::ShareStateCalls, coordinator::ShareStateResults
 extern const Method<replica::CopyRequest, Buffer> kCopy;
 // About how many bytes each log has from that offset on; -1 if the node does not serve it.
 extern const Method<std::vector<replica::CopyRequest>, std::vector<int64_t>> kLogSizes;
-using ReadyHandOvers = std::optional<std::vector<controller::HandOver>>;  // none: all are ready
-extern const Method<std::vector<controller::HandOver>, ReadyHandOvers> kPrepareHandOvers;
+using ReadyHandOvers = std::optional<std::vector<elections::HandOver>>;  // none: all are ready
+extern const Method<std::vector<elections::HandOver>, ReadyHandOvers> kPrepareHandOvers;
 extern const Method<ApiCall, std::string> kCallApi;
 struct KeptInspection {
   TopicId topic;
   bool spares = false;  // as in storage::Disks::inspectKept()
 };
-extern const Method<KeptInspection, controller::KeptReport> kInspectKept;
-extern const Method<std::monostate, controller::SpaceReport> kMeasure;
+extern const Method<KeptInspection, planner::KeptReport> kInspectKept;
+extern const Method<std::monostate, balance::SpaceReport> kMeasure;
 
 }  // namespace mq::peer

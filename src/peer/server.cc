@@ -20,12 +20,12 @@ namespace {
 
 // In whose name a request is; nullopt: in nobody's, or in a client's.
 std::optional<NodeId> nameOf(const controller::Request& request) {
-  if (auto* broker = std::get_if<controller::BrokerRegistration>(&request)) return broker->id;
-  if (auto* beat = std::get_if<controller::BrokerHeartbeat>(&request)) return beat->id;
-  if (auto* asked = std::get_if<controller::AlterPartitionsRequest>(&request)) return asked->broker;
-  if (auto* asked = std::get_if<controller::WithdrawReplicasRequest>(&request)) return asked->broker;
-  if (auto* asked = std::get_if<controller::AlterTierRequest>(&request)) return asked->broker;
-  if (auto* asked = std::get_if<controller::AlterHiddenRequest>(&request)) return asked->broker;
+  if (auto* broker = std::get_if<elections::BrokerRegistration>(&request)) return broker->id;
+  if (auto* beat = std::get_if<elections::BrokerHeartbeat>(&request)) return beat->id;
+  if (auto* asked = std::get_if<planner::AlterPartitionsRequest>(&request)) return asked->broker;
+  if (auto* asked = std::get_if<planner::WithdrawReplicasRequest>(&request)) return asked->broker;
+  if (auto* asked = std::get_if<planner::AlterTierRequest>(&request)) return asked->broker;
+  if (auto* asked = std::get_if<planner::AlterHiddenRequest>(&request)) return asked->broker;
   return std::nullopt;
 }
 
@@ -64,7 +64,7 @@ class ServicesOf final : public schema::Services::Server {
 
   kj::Promise<void> join(JoinContext context) override {
     if (!handlers_.join || !handlers_.status) return Server::join(context);
-    auto request = readFields<controller::JoinRequest>(context.getParams().getRequest());
+    auto request = readFields<quorum::JoinRequest>(context.getParams().getRequest());
     KJ_REQUIRE(request.replica.id == caller_.node && request.replica.directory == caller_.directory,
                "the join request names another node", request.replica.id.value(), caller_.node.value());
     handlers_.join(std::move(request));

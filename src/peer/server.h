@@ -11,11 +11,12 @@
 
 #include <vector>
 
-#include "controller/author.h"
 #include "controller/requests.h"
 #include "peer/methods.h"
 #include "peer/replication_server.h"
 #include "peer/server_options.h"
+#include "planner/author.h"
+#include "quorum/requests.h"
 #include "raft/messages.h"
 #include "runtime/shard.h"
 
@@ -26,9 +27,9 @@ struct Handlers {
   // A connection from that host was accepted; not those of replication.
   std::function<void(const Identity&, const std::string& host)> greeted = {};
   std::function<void(raft::Message)> raft = {};  // from the replica that the connection is of, which is checked
-  std::function<controller::NodeStatus()> status = {};
+  std::function<quorum::NodeStatus()> status = {};
   // Of the replica that calls, which is checked. Answered by status().
-  std::function<void(controller::JoinRequest)> join = {};
+  std::function<void(quorum::JoinRequest)> join = {};
   // Registration, heartbeat and in-sync replicas are the caller's own, which is checked; anything else may be of a
   // client of the caller. Runs to its end, also when the caller has gone. A rejection is told as an open outcome.
   std::function<kj::Promise<Result<controller::Answered>>(NodeId caller, controller::Request request)> ask = {};

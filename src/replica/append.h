@@ -28,7 +28,7 @@ struct AppendOptions {                               // as in storage::AppendReq
   std::optional<Instant> received = std::nullopt;
   // Of a client's batch. A coordinator's batches always use the space below the floor, because no group can finish
   // its records without them.
-  storage::DiskShortage tolerates = storage::DiskShortage::none;
+  DiskShortage tolerates = DiskShortage::none;
   uint32_t client = 0;
 };
 

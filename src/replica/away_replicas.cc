@@ -135,8 +135,8 @@ Co<void> AwayReplicas::send(Items items) {
   if (self == nullptr) co_return;
   std::vector<Watched> sent;
   for (const auto& item : items) sent.push_back(watched_.at(item.id));
-  controller::WithdrawReplicasRequest request{self_, self->epoch, items};
-  Result<controller::AlterPartitionsResponse> response = Error::requestTimedOut;
+  planner::WithdrawReplicasRequest request{self_, self->epoch, items};
+  Result<planner::AlterPartitionsResponse> response = Error::requestTimedOut;
   try {
     response = co_await withdraw_(std::move(request));
   } catch (const kj::Exception& reason) {

@@ -38,7 +38,7 @@ class AwayReplicas {
     Offset end{0};
     Instant progressAt;
   };
-  using Items = std::vector<controller::WithdrawReplicasRequest::Partition>;
+  using Items = std::vector<planner::WithdrawReplicasRequest::Partition>;
 
   Co<void> run();
   const metadata::Partition* stateOf(const Watched& watched);  // null: the replica was removed

@@ -148,7 +148,7 @@ Co<Result<Mended>> Healer::mendFrom(NodeId node, Partition& partition, OffsetRan
 
 // Without an answer the replicas stay held back, and the next round asks again.
 Co<void> Healer::withdraw() {
-  controller::WithdrawReplicasRequest request{.broker = self_};
+  planner::WithdrawReplicasRequest request{.broker = self_};
   for (auto& [id, ailing] : cases_) {
     Partition& partition = *ailing.partition;
     if (isAway(partition) || home_.partitionOf(id) != &partition) continue;

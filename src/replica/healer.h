@@ -13,15 +13,14 @@
 #include <functional>
 #include <map>
 
-#include "controller/requests.h"
+#include "planner/requests.h"
 #include "replica/partition.h"
 #include "runtime/tasks.h"
 
 namespace mq::replica {
 
 using CopyFrom = std::function<kj::Promise<Result<Buffer>>(NodeId, CopyRequest)>;
-using Withdraw =
-    std::function<kj::Promise<Result<controller::AlterPartitionsResponse>>(controller::WithdrawReplicasRequest)>;
+using Withdraw = std::function<kj::Promise<Result<planner::AlterPartitionsResponse>>(planner::WithdrawReplicasRequest)>;
 
 class Healer {
  public:

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "controller/keeping.h"
+#include "planner/keeping.h"
 #include "replica/partition.h"
 #include "storage/committed_segments.h"
 #include "storage/erasure.h"
@@ -96,7 +96,7 @@ Offset HiddenRecords::knownEnd() const {
 bool HiddenRecords::leads() const { return replica_.isLeader() && replica_.tieredLog() != nullptr; }
 
 bool HiddenRecords::isNearlyFull() const {
-  return replica_.log_->shortage() != storage::DiskShortage::none || replica_.watcher_.isNearlyFull(replica_.disk());
+  return replica_.log_->shortage() != DiskShortage::none || replica_.watcher_.isNearlyFull(replica_.disk());
 }
 
 // A recall would fill the disks with hidden records, so such a partition keeps none.
@@ -167,7 +167,7 @@ HiddenStatus HiddenRecords::status() const {
       .isStartByRetention =
           isAtSizeLimit || (replica_.log_ && storage::lastRunsOf(*replica_.log_).retentionEnd >= stored),
       .isRetentionLowered =
-          removing != controller::retentionOf(replica_.settings_) || !replica_.settings_.retentionPolicy.empty()};
+          removing != planner::retentionOf(replica_.settings_) || !replica_.settings_.retentionPolicy.empty()};
   if (!leads() || !replica_.settings_.cleanup.deletes || stored >= status.visibleStart) return status;
   storage::Log& log = *replica_.log_;
   if (!replica_.settings_.retentionPolicy.empty()) {

@@ -5,8 +5,8 @@
 #include <set>
 #include <vector>
 
-#include "controller/requests.h"
 #include "metadata/hidden.h"
+#include "planner/requests.h"
 #include "runtime/coro.h"
 #include "runtime/shard.h"
 #include "storage/last_runs.h"
@@ -38,7 +38,7 @@ struct HiddenSegment {
 
 class HiddenRecords {
  public:
-  using Proposal = controller::AlterHiddenRequest::Partition;
+  using Proposal = planner::AlterHiddenRequest::Partition;
 
   HiddenRecords(Partition& replica, Shard& shard) : replica_(replica), shard_(shard) {}
 

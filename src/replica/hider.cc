@@ -63,8 +63,8 @@ Co<void> Hider::checkRegularly() {
   }
 }
 
-controller::AlterHiddenRequest Hider::nextRequest() {
-  controller::AlterHiddenRequest request{.broker = self_};
+planner::AlterHiddenRequest Hider::nextRequest() {
+  planner::AlterHiddenRequest request{.broker = self_};
   for (size_t looked = 0; !due_.empty() && looked < kHiddenPerRequest; ++looked) {
     Partition* partition = find_(due_.extract(due_.begin()).value());
     if (partition == nullptr || !partition->hidden().check(false)) continue;
@@ -82,9 +82,9 @@ Co<void> Hider::proposeAll() {
   for (;;) {
     if (due_.empty() && evictions_.empty()) co_await hasDue_.wait();
     co_await kj::evalLater([] {});  // with what else this turn brings
-    const controller::AlterHiddenRequest request = nextRequest();
+    const planner::AlterHiddenRequest request = nextRequest();
     if (request.partitions.empty() && request.evictions.empty()) continue;
-    Result<controller::AlterPartitionsResponse> response = Error::requestTimedOut;
+    Result<planner::AlterPartitionsResponse> response = Error::requestTimedOut;
     try {
       response = co_await alter_(request);
     } catch (...) {

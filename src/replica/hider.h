@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "controller/requests.h"
+#include "planner/requests.h"
 #include "runtime/coro.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
@@ -17,8 +17,7 @@ namespace mq::replica {
 class Partition;
 
 // Resolves when this node's image shows the outcome.
-using AlterHidden =
-    std::function<kj::Promise<Result<controller::AlterPartitionsResponse>>(controller::AlterHiddenRequest)>;
+using AlterHidden = std::function<kj::Promise<Result<planner::AlterPartitionsResponse>>(planner::AlterHiddenRequest)>;
 
 class Hider {
  public:
@@ -33,7 +32,7 @@ class Hider {
  private:
   Co<void> checkRegularly();
   Co<void> proposeAll();
-  controller::AlterHiddenRequest nextRequest();
+  planner::AlterHiddenRequest nextRequest();
   void makeDue(const TopicIdPartition& id);
 
   Shard& shard_;

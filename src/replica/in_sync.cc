@@ -106,7 +106,7 @@ void InSync::look(const TopicIdPartition& id) {
   }
   const metadata::Broker* self = image_->broker(options_.self);
   if (self == nullptr || self->fenced) return;  // it would be refused; brokersChanged() brings a look
-  controller::AlterPartitionsRequest::Partition proposal{
+  planner::AlterPartitionsRequest::Partition proposal{
       .id = id, .leaderEpoch = partition->leaderEpoch(), .partitionEpoch = partition->partitionEpoch(), .isr = {}};
   for (NodeId node : *wanted) {
     const metadata::Broker* broker = image_->broker(node);
@@ -120,7 +120,7 @@ void InSync::look(const TopicIdPartition& id) {
 
 Co<void> InSync::propose() {
   using Outcome = Followers::Outcome;
-  controller::AlterPartitionsRequest asked = std::exchange(request_, {});
+  planner::AlterPartitionsRequest asked = std::exchange(request_, {});
   isOvertaken_ = false;
   auto settleAll = [&](Outcome outcome) {
     for (const auto& each : asked.partitions) {
@@ -128,7 +128,7 @@ Co<void> InSync::propose() {
         partition->asLeader().inSyncAnswered(each.leaderEpoch, each.partitionEpoch, outcome, options_.backoff);
     }
   };
-  Result<controller::AlterPartitionsResponse> answer;
+  Result<planner::AlterPartitionsResponse> answer;
   try {
     answer = co_await shard_.within(kAnswerWithin, propose_(asked));
   } catch (...) {

@@ -10,8 +10,8 @@
 #include <set>
 
 #include "base/types.h"
-#include "controller/requests.h"
 #include "metadata/image.h"
+#include "planner/requests.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 
@@ -21,7 +21,7 @@ class Partition;
 
 // A rejection, or an error of the whole but notController and staleBrokerEpoch: nobody knows what became of it.
 using ProposeInSync =
-    std::function<kj::Promise<Result<controller::AlterPartitionsResponse>>(controller::AlterPartitionsRequest)>;
+    std::function<kj::Promise<Result<planner::AlterPartitionsResponse>>(planner::AlterPartitionsRequest)>;
 
 class InSync {
  public:
@@ -57,7 +57,7 @@ class InSync {
   metadata::ImageRef image_ = metadata::emptyImage();
   std::set<TopicIdPartition> watched_;  // looked at every second, until there is nothing to see
   std::set<TopicIdPartition> due_;      // looked at now
-  controller::AlterPartitionsRequest request_;
+  planner::AlterPartitionsRequest request_;
   kj::Own<kj::PromiseFulfiller<void>> waiting_;
   bool isOvertaken_ = false;  // brokers have changed since the last request left
   Tasks tasks_;

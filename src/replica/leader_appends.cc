@@ -58,7 +58,7 @@ void LeaderAppends::submit(AppendRef append) {
                      .hadOtherLeader = replica_.leaderEpoch_ > LeaderEpoch(0),
                      .startsAtSequenceZero = options.startsAtSequenceZero,
                      .awaitsDurability = append->acks != Acks::none,
-                     .tolerates = isCoordinator ? storage::DiskShortage::severe : options.tolerates,
+                     .tolerates = isCoordinator ? DiskShortage::severe : options.tolerates,
                      .client = options.client,
                      .restoredEpoch = replica_.restoredEpoch_};
   append->shard_ = &shard_;

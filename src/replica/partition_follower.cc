@@ -147,10 +147,10 @@ std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
   // A replica that groups, transactions or the minimum of the ISR need may fill its disk: see toleratedShortage().
   const bool lacksInSync = replica_.inSyncCount_ < replica_.inSyncNeeded();
   const bool isNeeded = metadata::isInternal(replica_.name_.topic) || lacksInSync;
-  const storage::DiskShortage tolerated = toleratedShortage(news.bytes);
+  const DiskShortage tolerated = toleratedShortage(news.bytes);
   storage::Copy copy = isNeeded ? storage::Copy::none : storage::Copy::catchUp;
   if (std::ranges::count(replica_.adding_, replica_.self_) > 0) copy = storage::Copy::newReplica;
-  if (!isBacklog || tolerated != storage::DiskShortage::none) copy = storage::Copy::none;
+  if (!isBacklog || tolerated != DiskShortage::none) copy = storage::Copy::none;
   // Nothing above the high watermark is deleted, and it stands still now. Those records must not pin the earlier ones.
   Offset rollsAt = news.segmentBase;
   if (lacksInSync && rollsAt < log().end()) rollsAt = std::max(rollsAt, news.highWatermark);
@@ -209,8 +209,7 @@ FollowerRole::Next FollowerRole::copied(LeaderEpoch epoch, const Result<storage:
 
 // A follower below the floor leaves the ISR if the others can do without it. Until then, and if they cannot, it takes
 // what the high watermark waits for: without commits and markers no group finishes, and nothing is deleted.
-storage::DiskShortage FollowerRole::toleratedShortage(Bytes batches) {
-  using storage::DiskShortage;
+DiskShortage FollowerRole::toleratedShortage(Bytes batches) {
   if (log().shortage() == DiskShortage::none) {
     replica_.repair_.spaceReturned();
     return DiskShortage::none;

@@ -59,7 +59,7 @@ void Partition::appendFailed(const Failure& why) {
 
 bool Partition::checkSpaceForCoordinator() {
   if (stopped_) return false;
-  if (log_->shortage() != storage::DiskShortage::exhausted) return true;
+  if (log_->shortage() != DiskShortage::exhausted) return true;
   noteLackOfSpace();
   return false;
 }

@@ -6,9 +6,9 @@
 
 #include "base/check.h"
 #include "base/saturating.h"
-#include "controller/dynamic_config.h"
-#include "controller/keeping.h"
-#include "controller/safety_settings.h"
+#include "elections/safety_settings.h"
+#include "planner/dynamic_config.h"
+#include "planner/keeping.h"
 #include "replica/away_replicas.h"
 #include "replica/removal.h"
 
@@ -159,9 +159,9 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
     if (Partition* partition = find(id)) partition->setTierHead(image->tierHead(id));
   }
   followHidden(delta);
-  if (controller::changesConfigOf(self_, delta) || controller::changesSafetySettings(delta)) {
-    config_ = controller::configOf(self_, started_, *image);
-    topicDefaults_ = controller::enforcedTopicDefaults(config_.settings().topicDefaults, *image);
+  if (planner::changesConfigOf(self_, delta) || elections::changesSafetySettings(delta)) {
+    config_ = planner::configOf(self_, started_, *image);
+    topicDefaults_ = elections::enforcedTopicDefaults(config_.settings().topicDefaults, *image);
     tuneThrottles();
     for (auto& [id, partition] : partitions_) partition->setSettings(settingsOf(partition->name().topic));
   }
@@ -433,12 +433,12 @@ void Partitions::checkOpened() {
   whenOpened_.clear();
 }
 
-Co<std::vector<controller::HandOver>> Partitions::prepareHandOvers(std::vector<controller::HandOver> handOvers) {
-  static_assert(Successors::kExpectedFor > controller::kPreparedFor);
-  const Instant end = shard_.now() + controller::kPrepareWithin;
-  std::vector<controller::HandOver> ready;
+Co<std::vector<elections::HandOver>> Partitions::prepareHandOvers(std::vector<elections::HandOver> handOvers) {
+  static_assert(Successors::kExpectedFor > elections::kPreparedFor);
+  const Instant end = shard_.now() + elections::kPrepareWithin;
+  std::vector<elections::HandOver> ready;
   kj::Vector<kj::Promise<void>> copied;
-  const auto begins = [&](const controller::HandOver& handOver) {
+  const auto begins = [&](const elections::HandOver& handOver) {
     kj::Promise<void> prepared = kj::READY_NOW;
     if (!failed_.contains(handOver.id)) {
       Partition* partition = find(handOver.id);
@@ -473,9 +473,9 @@ std::vector<Partitions::Usage> Partitions::usage() const {
   return rows;
 }
 
-controller::BrokerLoad Partitions::load() {
+elections::BrokerLoad Partitions::load() {
   const Instant now = shard_.now();
-  controller::BrokerLoad load;
+  elections::BrokerLoad load;
   std::erase_if(active_, [this](const TopicIdPartition& id) { return !find(id) || !find(id)->isStillActive(); });
   for (const TopicIdPartition& id : active_) {
     const Partition* partition = find(id);
@@ -565,7 +565,7 @@ void Partitions::hides(Partition& partition) {
 Duration Partitions::keptFor(const Partition& partition) const {
   const metadata::TopicRef topic = image_->topic(partition.id().topic);
   const bool isKept =
-      hider_ && topic && controller::whyNotKept(*image_, config_.settings(), *topic) == controller::NotKept::no;
+      hider_ && topic && planner::whyNotKept(*image_, config_.settings(), *topic) == planner::NotKept::no;
   return isKept ? durationOfMs(config_.settings().restoreWindowMs) : 0s;
 }
 

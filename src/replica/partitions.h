@@ -7,8 +7,9 @@
 #include <vector>
 
 #include "config/broker_settings.h"
-#include "controller/hand_overs.h"
 #include "controller/metadata_feed.h"
+#include "elections/broker_reports.h"
+#include "elections/hand_overs.h"
 #include "metadata/image.h"
 #include "metrics/registry.h"
 #include "replica/following.h"
@@ -85,8 +86,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   size_t judgeContact(bool isQuorumSilent);
 
   // As LeaderRole::prepareHandOver(), once this shard knows their leader epochs.
-  // Returns those that are ready within controller::kPrepareWithin.
-  Co<std::vector<controller::HandOver>> prepareHandOvers(std::vector<controller::HandOver> handOvers);
+  // Returns those that are ready within elections::kPrepareWithin.
+  Co<std::vector<elections::HandOver>> prepareHandOvers(std::vector<elections::HandOver> handOvers);
 
   // Takes no more sessions of followers: the node is stopping.
   void stopServing() { stopping_ = true; }
@@ -112,7 +113,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
     int64_t bytesIn = 0, bytesOut = 0;  // per second
   };
   std::vector<Usage> usage() const;
-  controller::BrokerLoad load();  // this shard's part of it
+  elections::BrokerLoad load();  // this shard's part of it
   struct Active {
     TopicIdPartition id;
     Activity activity;

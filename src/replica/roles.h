@@ -115,7 +115,7 @@ class FollowerRole {
   Next compareLastBatch(const storage::LastBatch& own, const Followed& news);
   void followHighWatermark();
   storage::Removed fateOf(Offset from);
-  storage::DiskShortage toleratedShortage(Bytes batches);
+  DiskShortage toleratedShortage(Bytes batches);
   void cutTo(Offset end, bool isSuperseded);
   void beginAt(Offset start, storage::Removed removed = storage::Removed::discard);  // or after the tiered records
   void restartAt(Offset start, storage::Removed removed);

@@ -12,7 +12,7 @@ namespace mq::replica {
 
 class Successors {
  public:
-  // Longer than the controller may take to decide (controller/hand_overs.h), and this broker to hear of it.
+  // Longer than the controller may take to decide (elections/hand_overs.h), and this broker to hear of it.
   static constexpr Duration kExpectedFor = 15s;
 
   explicit Successors(const Followers& followers) : followers_(followers) {}

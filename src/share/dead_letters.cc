@@ -111,7 +111,7 @@ Co<Result<Target>> findTarget(Environment& environment, std::string name, int32_
                       "its name does not begin with '{}' (errors.deadletterqueue.topic.name.prefix)", prefix);
   }
   if (environment.feed.image()->topic(name) == nullptr && environment.config.settings().deadLetterAutoCreate) {
-    controller::NewTopic wanted{.name = name, .configs = {{kEnableSetting, "true"}}};
+    planner::NewTopic wanted{.name = name, .configs = {{kEnableSetting, "true"}}};
     const Result<void> created = co_await environment.createTopic(std::move(wanted));
     if (!created && created.errorCode() != Error::topicAlreadyExists) co_return created.failure();
   }
@@ -143,8 +143,8 @@ Co<Result<replica::Fetched>> readOriginals(Shard& shard, replica::Partition& sou
 Co<Result<void>> appendOnShard(replica::Partitions& partitions, TopicIdPartition id, Buffer batch) {
   replica::Partition* partition = partitions.find(id);
   if (partition == nullptr) co_return partitions.whyMissing(id);
-  auto appending = partition->append(batch, replica::Acks::all,
-                                     {.timeout = kAppendWithin, .tolerates = storage::DiskShortage::severe});
+  auto appending =
+      partition->append(batch, replica::Acks::all, {.timeout = kAppendWithin, .tolerates = DiskShortage::severe});
   const Result<replica::Produced> produced = co_await appending;
   co_return produced ? Result<void>() : produced.failure();
 }

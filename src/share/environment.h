@@ -4,9 +4,9 @@
 
 #include "config/broker_settings.h"
 #include "controller/metadata_feed.h"
-#include "controller/requests.h"
 #include "coordinator/coordinator_shard.h"
 #include "metrics/registry.h"
+#include "planner/requests.h"
 #include "runtime/shard.h"
 
 namespace mq::share {
@@ -17,7 +17,7 @@ struct Environment {
   metrics::Registry& metrics;
   coordinator::CoordinatorNode node;
   config::BrokerConfig config;  // Service keeps its dynamic values current
-  std::function<kj::Promise<Result<void>>(controller::NewTopic)> createTopic;
+  std::function<kj::Promise<Result<void>>(planner::NewTopic)> createTopic;
   // Calls appendHere() of dead_letters.h on that node, which may be this one.
   std::function<kj::Promise<Result<void>>(NodeId, TopicIdPartition, Buffer)> append;
 

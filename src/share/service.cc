@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "controller/dynamic_config.h"
+#include "planner/dynamic_config.h"
 #include "replica/partitions.h"
 #include "share/share_partition.h"
 
@@ -47,8 +47,8 @@ void Service::stop() {
 
 void Service::followMetadata(const metadata::Delta& delta) {
   if (delta.configs.empty() && !delta.features) return;
-  if (const NodeId self = environment_.node.id; controller::changesConfigOf(self, delta))
-    environment_.config = controller::configOf(self, startConfig_, *environment_.feed.image());
+  if (const NodeId self = environment_.node.id; planner::changesConfigOf(self, delta))
+    environment_.config = planner::configOf(self, startConfig_, *environment_.feed.image());
   settings_.clear();
   for (const auto& [name, group] : groups_) {
     config::ShareGroupSettings settings = settingsOf(environment_, name);

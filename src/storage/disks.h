@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "base/kept_copy.h"
 #include "storage/erasure.h"
 #include "storage/kept_folder.h"
 #include "storage/log_directory.h"

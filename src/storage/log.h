@@ -29,6 +29,7 @@
 #include <kj/async.h>
 
 #include "base/bytes.h"
+#include "base/disk_shortage.h"
 #include "base/error.h"
 #include "base/types.h"
 #include "config/topic_settings.h"

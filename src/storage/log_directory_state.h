@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/kept_copy.h"
 #include "runtime/tasks.h"
 #include "storage/catalog.h"
 #include "storage/copy_room.h"

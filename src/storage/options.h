@@ -17,14 +17,6 @@ inline constexpr Duration kIntervalMin = 20ms;
 // After a read error, the scrubber and compaction try again. The pause doubles from the first to the second.
 inline constexpr Duration kRetryPauseMin = 10s, kRetryPauseMax = 600s;
 
-// How far the free disk space has fallen. A write names the worst level at which it is still made.
-enum class DiskShortage : uint8_t {
-  none,
-  belowFloor,  // producers are refused; what the cluster has accepted may still be copied here
-  severe,      // half of the space that was left at the floor is gone; only writes that let space be freed are made
-  exhausted,   // nothing is appended
-};
-
 // What can be changed while logs are open: LogDirectory::tune().
 struct Tuning {
   uint64_t freeBytesMin = 1_GiB;         // the floor: with less free disk, appends are refused; 0: no floor

@@ -21,7 +21,7 @@ struct Report {
   Uuid instance;
   std::string clientId, host, software;
   WallMs pushed;
-  int32_t intervalMs = kDefaultIntervalMs;
+  int32_t intervalMs = config::kDefaultPushIntervalMs;
   bool isFinal = false;  // the client has closed
   Readings readings;
 

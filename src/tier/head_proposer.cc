@@ -29,14 +29,14 @@ Co<void> HeadProposer::sendAll() {
   for (;;) {
     std::erase_if(waiting_, [](Waiting& waiting) { return !waiting.outcome->isWaiting(); });
     if (waiting_.empty()) break;
-    controller::AlterTierRequest request{.broker = self_, .partitions = {}, .purged = {}};
+    planner::AlterTierRequest request{.broker = self_, .partitions = {}, .purged = {}};
     std::set<TopicIdPartition> named;
     while (!waiting_.empty() && named.size() < kChangesPerRequest && named.insert(waiting_.front().change.id).second) {
       request.partitions.push_back(waiting_.front().change);
       sent_.push_back(std::move(waiting_.front()));
       waiting_.pop_front();
     }
-    Result<controller::AlterPartitionsResponse> response = Error::unknownServerError;
+    Result<planner::AlterPartitionsResponse> response = Error::unknownServerError;
     try {
       response = co_await alter_(std::move(request));
     } catch (...) {
@@ -62,7 +62,7 @@ Co<Result<void>> HeadProposer::proposeClaim(metadata::StoreClaim claim) {
   return send({.broker = self_, .partitions = {}, .purged = {}, .claim = claim});
 }
 
-Co<Result<void>> HeadProposer::send(controller::AlterTierRequest request) {
+Co<Result<void>> HeadProposer::send(planner::AlterTierRequest request) {
   if (!alter_) co_return outcomeUnknown("the broker is stopping");
   const auto response = co_await alter_(std::move(request));
   if (!response) co_return outcomeUnknown(response.failure().message);

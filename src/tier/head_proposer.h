@@ -4,18 +4,18 @@
 #include <deque>
 #include <functional>
 
-#include "controller/requests.h"
+#include "planner/requests.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 
 namespace mq::tier {
 
 // Resolves when this node's image shows the outcome, as ControllerClient::alterTier() does.
-using AlterTier = std::function<kj::Promise<Result<controller::AlterPartitionsResponse>>(controller::AlterTierRequest)>;
+using AlterTier = std::function<kj::Promise<Result<planner::AlterPartitionsResponse>>(planner::AlterTierRequest)>;
 
 class HeadProposer {
  public:
-  using Change = controller::AlterTierRequest::Partition;
+  using Change = planner::AlterTierRequest::Partition;
 
   HeadProposer(Shard& shard, NodeId self, AlterTier alter);
 
@@ -32,7 +32,7 @@ class HeadProposer {
     kj::Own<kj::PromiseFulfiller<Result<void>>> outcome;
   };
   Co<void> sendAll();
-  Co<Result<void>> send(controller::AlterTierRequest request);
+  Co<Result<void>> send(planner::AlterTierRequest request);
 
   const NodeId self_;
   AlterTier alter_;  // null once closed

@@ -96,7 +96,7 @@ Co<Result<void>> recallObject(StoreClient& store, replica::Partition& partition,
   if (end == log->start()) {
     const ObjectEntry* object = manifest->objectAt(end - 1);
     if (object == nullptr) co_return failure(Error::kafkaStorageError, "the store has no record at offset {}", end - 1);
-    if (log->shortage() != storage::DiskShortage::none)
+    if (log->shortage() != DiskShortage::none)
       co_return failure(Error::kafkaStorageError, "the disk is too full to recall more records; free some space");
     segment.offsets.first = object->offsets.first;
     segment.lastAppend = object->ageFrom;

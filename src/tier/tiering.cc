@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/saturating.h"
-#include "controller/dynamic_config.h"
+#include "planner/dynamic_config.h"
 #include "tier/read_back.h"
 
 namespace mq::tier {
@@ -61,8 +61,8 @@ void Tiering::follow(const metadata::ImageRef& image, const metadata::Delta& del
     searched_.clear();
     partitions_.setTier(this);  // reports every partition as changed
   }
-  if (controller::changesConfigOf(options_.node, delta)) {
-    context_.settings = controller::configOf(options_.node, options_.config, *image).settings();
+  if (planner::changesConfigOf(options_.node, delta)) {
+    context_.settings = planner::configOf(options_.node, options_.config, *image).settings();
     applySettings();
   }
   if (isPurger() && !std::exchange(isPurging_, true)) tasks_.add(purgeDeletedTopics());

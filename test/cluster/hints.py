@@ -56,7 +56,7 @@ def hints(source):
 
 def is_in_findings(path):
     """The tests of `mq explain` stage its findings and run their commands. change_events_test.py does that for events."""
-    if path.name == "changes.cc" and path.parent.name in ("controller", "admin"):
+    if path.name == "changes.cc" and path.parent.name in ("planner", "admin"):
         return True
     if path.name == "diagnosis.cc":  # `mq doctor` prints these commands with the address
         return False

@@ -1,17 +1,17 @@
 // What a metadata directory may hold: the first byte chooses what the rest is. Whatever decodes must encode to the same
 // meaning again, and an image made of any records must be one that a snapshot can carry.
 #include "base/check.h"
-#include "controller/raft_log_format.h"
 #include "fuzz.h"
 #include "metadata/image.h"
 #include "metadata/print.h"
 #include "metadata/record.h"
+#include "quorum/raft_log_format.h"
 
 namespace mq::fuzz {
 namespace {
 
-using namespace controller;
-using namespace controller::log_format;
+using namespace quorum;
+using namespace quorum::log_format;
 
 enum Kind : uint8_t { state, segment, frames, snapshot, chunk, records, kinds };
 

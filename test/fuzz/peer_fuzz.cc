@@ -110,8 +110,8 @@ void fuzzOne(Bytes input) {
         break;
       case kRequest: message<schema::Request>(rest, peer::readFields<controller::Request>); break;
       case kAnswer: message<schema::Answer>(rest, peer::readFields<Result<controller::Answered>>); break;
-      case kStatus: message<schema::NodeStatus>(rest, peer::readFields<controller::NodeStatus>); break;
-      case kJoin: message<schema::JoinRequest>(rest, peer::readFields<controller::JoinRequest>); break;
+      case kStatus: message<schema::NodeStatus>(rest, peer::readFields<quorum::NodeStatus>); break;
+      case kJoin: message<schema::JoinRequest>(rest, peer::readFields<quorum::JoinRequest>); break;
       case kFollow: message<schema::FollowRequest>(rest, [](auto root) { peer::read(root); }); break;
       case kFollowed:
         message<schema::FollowResponse>(rest, [](auto root) {

@@ -5,11 +5,11 @@
 #include <fmt/ranges.h>
 
 #include "base/check.h"
-#include "controller/outage.h"
-#include "controller/planner.h"
-#include "controller/unsynced_brokers.h"
+#include "elections/outage.h"
+#include "elections/unsynced_brokers.h"
 #include "memo.h"
 #include "options.h"
+#include "planner/planner.h"
 
 namespace mq::model {
 namespace {
@@ -31,8 +31,8 @@ struct Call {
   Request request;
 };
 
-const controller::Planner& planner() {
-  static const controller::Planner planner({.node = NodeId(9)});
+const planner::Planner& planner() {
+  static const planner::Planner planner({.node = NodeId(9)});
   return planner;
 }
 
@@ -56,7 +56,7 @@ class Planning {
   Decision decide(const Call& call) {
     addToDigest(std::bit_cast<std::array<Bytes::value_type, sizeof call>>(call));
     const metadata::Partition was = partition();
-    for (const controller::HandOver& each : handOversTo(call.request.prepared)) prepared_.insert(each);
+    for (const elections::HandOver& each : handOversTo(call.request.prepared)) prepared_.insert(each);
     for (const Node node : options.brokers) {
       if (!options.reportsAreLost) addReport(NodeId(node), call.controller.reports[node]);
       vitals_[NodeId(node)] = vitalsOf(call.controller.troubles[node]);
@@ -87,7 +87,7 @@ class Planning {
   TopicIdPartition id() const { return {image_->topic("t")->id, 0}; }
   const metadata::Partition& partition() const { return *image_->partition(id()); }
   int64_t epochOf(NodeId node) const { return image_->broker(node)->epoch; }
-  controller::Now now() {
+  planner::Now now() {
     return {.image = *image_, .random = random_, .logs = &logs_, .vitals = &vitals_, .prepared = &prepared_};
   }
   void append(const std::vector<metadata::Record>& records) {
@@ -96,7 +96,7 @@ class Planning {
     image_ = metadata::apply(image_, records, image_->offset() + 1, 1).image;
   }
   template <class Response>
-  Response commit(controller::Plan<Response> plan) {
+  Response commit(planner::Plan<Response> plan) {
     append(plan.records);
     return std::move(plan.response);
   }
@@ -114,7 +114,7 @@ class Planning {
     if (image_->broker(node)->directories.front() == directory) return image_->broker(node)->incarnation;
     for (const metadata::AbsentDirectory& each : partition().absentDirectories)
       if (each.id == directory && each.trust == metadata::Trust::verified) return each.lastIncarnation;
-    return controller::kAlteredDirectory;
+    return elections::kAlteredDirectory;
   }
 
   bool perform(const Request& request) {
@@ -147,39 +147,39 @@ class Planning {
 
   void registerBroker(const Request& request) {
     const NodeId node(request.node);
-    controller::BrokerRegistration broker{
+    elections::BrokerRegistration broker{
         .id = node, .incarnation = random_.uuid(), .listeners = {{"PLAINTEXT", "", 9092, 0}}};
     broker.directories = {Uuid::fromHalves(request.node + 1, request.number)};
     broker.mayLack = request.lastStop == LastStop::crashed;
     if (request.lastStop == LastStop::clean)
       broker.stoppedIncarnation = lastIncarnationOn(node, broker.directories.front());
-    if (request.lastStop == LastStop::outdated) broker.stoppedIncarnation = controller::kAlteredDirectory;
+    if (request.lastStop == LastStop::outdated) broker.stoppedIncarnation = elections::kAlteredDirectory;
     if (request.flag) broker.away = {id()};
     MQ_CHECK(commit(planner().registerBroker(now(), broker)).has_value(), node);
   }
 
-  controller::BrokerHeartbeat heartbeatOf(NodeId node) {
-    controller::BrokerHeartbeat beat{.id = node, .epoch = epochOf(node), .offset = image_->offset()};
+  elections::BrokerHeartbeat heartbeatOf(NodeId node) {
+    elections::BrokerHeartbeat beat{.id = node, .epoch = epochOf(node), .offset = image_->offset()};
     beat.vitals = vitals_[node];
     if (logs_.contains(node)) beat.logs = {logs_[node][id()]};
     return beat;
   }
 
   bool beginStop(const Request& request) {
-    controller::BrokerHeartbeat beat = heartbeatOf(NodeId(request.node));
+    elections::BrokerHeartbeat beat = heartbeatOf(NodeId(request.node));
     beat.wantsStop = true;
     if (request.flag) beat.prepared = handOversTo(request.set);
     return commit(planner().heartbeat(now(), beat))->mayStop;
   }
 
   void passMinute(NodeId node) {
-    controller::UnsyncedBrokers marks;
+    elections::UnsyncedBrokers marks;
     marks.heard(*image_, heartbeatOf(node), Instant());
-    append(marks.heard(*image_, heartbeatOf(node), Instant() + controller::UnsyncedBrokers::kSyncedAfter));
+    append(marks.heard(*image_, heartbeatOf(node), Instant() + elections::UnsyncedBrokers::kSyncedAfter));
   }
 
   void fenceAll(Set brokers) {
-    controller::FenceReasons reasons;
+    planner::FenceReasons reasons;
     for (const NodeId node : brokers.nodes())
       reasons[node] = {metadata::Fencing::processEnded, "its process has ended"};
     commit(planner().fence(now(), reasons));
@@ -187,26 +187,26 @@ class Planning {
 
   bool propose(const Request& request) {
     const NodeId leader(request.node);
-    controller::AlterPartitionsRequest::Partition proposal{id(), partition().leaderEpoch,
-                                                           partition().partitionEpoch - request.flag};
+    planner::AlterPartitionsRequest::Partition proposal{id(), partition().leaderEpoch,
+                                                        partition().partitionEpoch - request.flag};
     for (const NodeId node : request.set.nodes())
       proposal.isr.push_back({node, epochOf(node) - request.restarted.has(node.value())});
     return commitForPartition(planner().alterPartitions(now(), {leader, epochOf(leader), {proposal}}));
   }
 
   bool proposeHidden(const Request& request) {
-    controller::AlterHiddenRequest::Partition proposal{.id = id(),
-                                                       .leaderEpoch = partition().leaderEpoch,
-                                                       .partitionEpoch = partition().partitionEpoch - request.flag,
-                                                       .epochEnd = Offset(request.trim.epochEnd),
-                                                       .from = Offset(request.trim.from),
-                                                       .to = Offset(request.number)};
+    planner::AlterHiddenRequest::Partition proposal{.id = id(),
+                                                    .leaderEpoch = partition().leaderEpoch,
+                                                    .partitionEpoch = partition().partitionEpoch - request.flag,
+                                                    .epochEnd = Offset(request.trim.epochEnd),
+                                                    .from = Offset(request.trim.from),
+                                                    .to = Offset(request.number)};
     for (const Trim::Epoch each : request.trim.epochs)
       if (each.epoch != 0) proposal.epochs.push_back({LeaderEpoch(each.epoch), Offset(each.to)});
     return commitForPartition(planner().alterHidden(now(), {.broker = NodeId(request.node), .partitions = {proposal}}));
   }
 
-  bool withdraw(NodeId node, const controller::WithdrawReplicasRequest::Partition& replica) {
+  bool withdraw(NodeId node, const planner::WithdrawReplicasRequest::Partition& replica) {
     return commitForPartition(planner().withdrawReplicas(now(), {node, epochOf(node), {replica}}));
   }
 
@@ -235,8 +235,8 @@ class Planning {
     MQ_CHECK(commit(planner().alterConfigs(now(), {{{of, {change}}}})).resources[0].result.has_value(), name);
   }
 
-  std::vector<controller::HandOver> handOversTo(Set successors) const {
-    std::vector<controller::HandOver> handOvers;
+  std::vector<elections::HandOver> handOversTo(Set successors) const {
+    std::vector<elections::HandOver> handOvers;
     for (const NodeId node : successors.nodes()) handOvers.push_back({id(), partition().leaderEpoch, node});
     return handOvers;
   }
@@ -253,14 +253,14 @@ class Planning {
                          .end = Offset(report.end)};
   }
 
-  controller::Vitals vitalsOf(Trouble trouble) const {
-    using controller::Pace;
+  elections::Vitals vitalsOf(Trouble trouble) const {
+    using elections::Pace;
     switch (trouble) {
       case Trouble::none: break;
       case Trouble::stalled: return {.pace = Pace::stalled, .cause = "its disk"};
       case Trouble::slowNode: return {.pace = Pace::slow, .cause = "its disk", .hasSlowDisk = true};
       case Trouble::slowDisk: return {.disks = {{.pace = Pace::slow, .replicas = {id()}}}};
-      case Trouble::fullDisk: return {.shortage = storage::DiskShortage::belowFloor};
+      case Trouble::fullDisk: return {.shortage = DiskShortage::belowFloor};
     }
     return {};
   }
@@ -285,7 +285,7 @@ class Planning {
 
   Metadata metadata() const {
     const metadata::Partition& p = partition();
-    const auto rules = controller::Elections(*image_, planner().effective(*image_).settings())
+    const auto rules = elections::Elections(*image_, planner().effective(*image_).settings())
                            .rulesOf(*image_->topic("t"), p.replicationFactor());
     Metadata shown{.hiding = numberOfHiding(),
                    .leader = p.leader == kNoNode ? kNobody : static_cast<Node>(p.leader.value()),
@@ -299,17 +299,17 @@ class Planning {
                    .isSynced = rules.isSynced};
     for (const auto& [node, broker] : image_->brokers()) {
       shown.alive.put(node.value(), broker->mayHold());
-      shown.withSession.put(node.value(), controller::hasSession(*broker));
-      shown.unsynced.put(node.value(), controller::isUnsynced(*image_, node));
+      shown.withSession.put(node.value(), elections::hasSession(*broker));
+      shown.unsynced.put(node.value(), elections::isUnsynced(*image_, node));
     }
     return shown;
   }
 
   static inline Prng random_{1};
   metadata::ImageRef image_;
-  controller::ReplicaLogs logs_;
-  controller::BrokerVitals vitals_;
-  std::set<controller::HandOver> prepared_;
+  elections::ReplicaLogs logs_;
+  planner::BrokerVitals vitals_;
+  std::set<elections::HandOver> prepared_;
 };
 
 Decision plan(const Call& call) { return Planning(numberedImages[call.controller.image].image).decide(call); }

@@ -22,7 +22,7 @@ struct Metadata {
   Set replicas, isr, eligible, unverified, diverged, away;
   Set alive;        // the brokers that may be in an ISR
   Set withSession;  // the brokers that the controller takes for running
-  Set unsynced;     // controller/unsynced_brokers.h
+  Set unsynced;     // elections/unsynced_brokers.h
   uint8_t minInSync = 0;
   bool isSynced = false;
 

@@ -46,14 +46,16 @@
 #include <sstream>
 
 #include "base/check.h"
-#include "controller/leaderless.h"
-#include "controller/planner.h"
-#include "controller/safety_settings.h"
-#include "controller/unsynced_brokers.h"
+#include "elections/leaderless.h"
+#include "elections/safety_settings.h"
+#include "elections/unsynced_brokers.h"
 #include "metadata/print.h"
+#include "planner/planner.h"
 #include "scenario.h"
 
 namespace mq::controller {
+using namespace elections;
+using namespace planner;
 namespace {
 
 using Words = std::vector<std::string>;
@@ -376,11 +378,11 @@ class ControllerWorld {
       const bool isSlow = word.starts_with("slow-disk="), isFull = word.starts_with("full-disk=");
       if (isSlow || isFull)
         beat.vitals.disks.push_back({isSlow ? Pace::slow : Pace::normal,
-                                     isFull ? storage::DiskShortage::belowFloor : storage::DiskShortage::none,
+                                     isFull ? DiskShortage::belowFloor : DiskShortage::none,
                                      {idOf(word.substr(word.find('=') + 1))}});
     }
-    if (has("all-full")) beat.vitals.shortage = storage::DiskShortage::belowFloor;
-    if (has("no-disk")) beat.vitals.shortage = storage::DiskShortage::exhausted;
+    if (has("all-full")) beat.vitals.shortage = DiskShortage::belowFloor;
+    if (has("no-disk")) beat.vitals.shortage = DiskShortage::exhausted;
     vitals_[beat.id] = beat.vitals;
     auto plan = planner_.heartbeat(now(), beat);
     if (has("later")) instant_ += UnsyncedBrokers::kSyncedAfter;

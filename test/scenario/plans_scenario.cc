@@ -15,7 +15,7 @@
 #include "admin/plans/offsets.h"
 #include "admin/plans/recall.h"
 #include "command.h"
-#include "controller/requests.h"
+#include "quorum/requests.h"
 #include "scenario.h"
 
 namespace mq::admin {
@@ -212,7 +212,7 @@ class PlansWorld {
   }
 
   ClusterLayout layout_;
-  controller::QuorumState quorum_;
+  quorum::QuorumState quorum_;
   LogRanges logs_;
   std::map<TopicPartition, int64_t> committed_;
   std::vector<wire::TierResponse::TierPartition> tiers_;

@@ -9,7 +9,8 @@ import sys
 import planting
 
 BROKERS, CONTROLLER, MAJORITY, MEMBERS, VOTERS = (
-    f"src/controller/{name}.cc" for name in ("planner_brokers", "controller", "live_majority", "members", "voter_watch"))
+    f"src/{name}.cc" for name in ("planner/planner_brokers", "controller/controller", "quorum/live_majority", "quorum/members",
+                                  "quorum/voter_watch"))
 
 
 def forced(path, condition, value):
@@ -20,10 +21,10 @@ FAULTS = {
     "quorum: a change needs no live majority": forced(MAJORITY, "silent.size() * 2 < voters.size()", True),
     "quorum: a new disk never votes": forced(MEMBERS, "live && hasLostVote(office_.decided(), replica.id)", False),
     "quorum: a node that has left votes again": forced(MEMBERS, "present != nullptr && present->isVoter", True),
-    "stall: the controller stays in office": forced(CONTROLLER, "vitals_.pace != Pace::stalled && !isOutOfSpace()", True),
+    "stall: the controller stays in office": forced(CONTROLLER, "vitals_.pace != elections::Pace::stalled && !isOutOfSpace()", True),
     "stall: a broker keeps its partitions": forced(BROKERS, "isHung || (vitals.hasSlowDisk && dependants() == Dependants::none)", False),
     "stall: a slow voter takes the office": forced(CONTROLLER, "voters_.isFit(local_.core(), *next, shard_.now())", True),
-    "stall: slow brokers take partitions": forced(BROKERS, "now.vitalsOf(id)->pace == Pace::normal", True),
+    "stall: slow brokers take partitions": forced(BROKERS, "now.vitalsOf(id)->pace == elections::Pace::normal", True),
     "stall: old metadata is served": forced("src/broker/cluster_contact.cc", "node_.controller->waits().staleOffset", False),
     "stall: /livez hears only shard 0": forced("src/broker/watchdog.cc", "shards_[i].response >= kStalledTicks", False),
     "clone: a refused process goes on": forced(CONTROLLER, "witness != kNoNode", False),

@@ -10,9 +10,9 @@ import sys
 
 import planting
 
-ROUND, CLOCKS = "src/controller/balance_round.cc", "src/controller/balance_clocks.cc"
-LAYOUT, GROWTH = "src/controller/replica_layout.cc", "src/controller/partition_growth.cc"
-BALANCER, CUT_OFF = "src/controller/balancer.cc", "src/controller/cut_off_brokers.cc"
+ROUND, CLOCKS = "src/balance/balance_round.cc", "src/balance/balance_clocks.cc"
+LAYOUT, GROWTH = "src/balance/replica_layout.cc", "src/balance/partition_growth.cc"
+BALANCER, CUT_OFF = "src/controller/balancer.cc", "src/planner/cut_off_brokers.cc"
 COPIES = "src/api/replaced_copies.cc"
 
 FAULTS = {
@@ -26,7 +26,7 @@ FAULTS = {
     "seeds: a survivor is filled": (LAYOUT, "return fitsOnDisk && !isAbove(node, percent, partition.bytes);", "return fitsOnDisk || percent > 0;"),
     "seeds: a runaway topic spreads": (ROUND, "partition.bytes + gainOf(partition) +", "partition.bytes +"),
     "seeds: a rack stays lost": (ROUND, "if (state.substitutes.empty() ||", "if (!state.substitutes.empty() ||"),
-    "seeds: a broker's mode is ignored": (BALANCER, "enforcedTopicDefaults(settings.topicDefaults, image)", "settings.topicDefaults"),
+    "seeds: a broker's mode is ignored": (BALANCER, "elections::enforcedTopicDefaults(settings.topicDefaults, image)", "settings.topicDefaults"),
     "seeds: a cut-off leader stays": (CUT_OFF, "partition.isr.size() < rules.minInSync", "partition.isr.size() > rules.minInSync"),
     "seeds: a cut-off broker is a target": (ROUND, " && !broker.isCutOff", ""),
     "seeds: a replaced copy stays": (COPIES, "if (!isCovered) co_return", "if (isCovered) co_return"),

@@ -11,24 +11,24 @@ import sys
 
 import planting
 
-BROKERS = "src/controller/planner_brokers.cc"
-LEADERLESS = "src/controller/leaderless.cc"
+BROKERS = "src/planner/planner_brokers.cc"
+LEADERLESS = "src/elections/leaderless.cc"
 LEADER_COMMITS = ("src/replica/followers.cc", " && eligible_.empty()", "")
 ELECTED = "  const bool hasLeader = findLeader(partition, judge);\n"
 DROP = "  if (hasLeader && partition.isr.size() >= rules.minInSync) partition.eligibleLeaders.clear();\n"
-CONTROLLER_DROPS = ("src/controller/elections.cc", ELECTED, ELECTED + DROP)
+CONTROLLER_DROPS = ("src/elections/elections.cc", ELECTED, ELECTED + DROP)
 
 FAULTS = {
     "crashes-min-1: a leader commits beside an eligible replica": LEADER_COMMITS,
     "cascades: a leader commits beside an eligible replica": (*LEADER_COMMITS[:2], " && true"),
     "page-cache-outage: the controller ends an eligibility": CONTROLLER_DROPS,
     "cascades: the controller ends an eligibility": (*CONTROLLER_DROPS[:2], ELECTED + DROP.replace("hasLeader", "!!hasLeader")),
-    "backup-after-new-disk: a directory that returns is trusted": ("src/controller/comeback.cc", "directory.lastIncarnation == stoppedIncarnation", "true"),
+    "backup-after-new-disk: a directory that returns is trusted": ("src/elections/comeback.cc", "directory.lastIncarnation == stoppedIncarnation", "true"),
     "backup-and-move: the target of a move verifies a backup": (LEADERLESS, "assigned.empty() ? nodes : assigned", "nodes"),
     "stops: a stop begins unprepared": (BROKERS, "!beat.prepared ||", "true ||"),
-    "page-cache-to-fsync: two logs suffice at once": ("src/controller/elections.cc", "if (isUnsynced(", "if (false && isUnsynced("),
-    "deletions: an older copy beats an emptied log": ("src/controller/log_comparison.cc", "&& log.start >= other.end", "&& false"),
-    "unclean: the losers are not marked": ("src/controller/log_comparison.cc", "  markDiverged(partition);\n", ""),
+    "page-cache-to-fsync: two logs suffice at once": ("src/elections/elections.cc", "if (isUnsynced(", "if (false && isUnsynced("),
+    "deletions: an older copy beats an emptied log": ("src/elections/log_comparison.cc", "&& log.start >= other.end", "&& false"),
+    "unclean: the losers are not marked": ("src/elections/log_comparison.cc", "  markDiverged(partition);\n", ""),
     "volume: without the case noCandidate": (LEADERLESS, "return {Case::noCandidate}", "return {Case::soleInDoubt}"),
     "restore-of-two: without the case tooFewLogs": (LEADERLESS, "!unknown.empty() && !areTwoEnough", "readable.empty() && !unknown.empty()"),
     "scenarios: without the case allDamaged": (LEADERLESS, "return {Case::allDamaged}", "return {Case::noCandidate}"),

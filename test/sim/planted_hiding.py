@@ -7,7 +7,7 @@ import sys
 
 import planting
 
-HIDDEN, PLANNER = "src/replica/hidden_records.cc", "src/controller/planner_hidden.cc"
+HIDDEN, PLANNER = "src/replica/hidden_records.cc", "src/planner/planner_hidden.cc"
 ERASURE = "src/api/erasure.cc"
 
 FAULTS = {
@@ -20,11 +20,11 @@ FAULTS = {
     "a search by time finds hidden records": ("src/replica/partition_remote.cc", "tiered.first);", "Offset(0));"),
     "an erasure removes nothing": (PLANNER, "raiseRemoval(next, next.start, HiddenRemoval::erased);", ""),
     "a full disk keeps hidden records": ("src/broker/kept_space.cc", "evictHidden(kept.id, *kept.hiddenEnd);", "{}"),
-    "a restore conceals a loss": ("src/controller/keeping.cc", "return {wanted, available,", "return {available, available,"),
+    "a restore conceals a loss": ("src/planner/keeping.cc", "return {wanted, available,", "return {available, available,"),
     "a trim without a controller is not reported": (HIDDEN, "unreported_ = {offsets, cause};", ""),
     "one trim too many is kept": (PLANNER, "keptEnds.size() > metadata::kTrimsKept", "keptEnds.size() > metadata::kTrimsKept + 1"),
     "one trim too few is kept": (PLANNER, "keptEnds.size() > metadata::kTrimsKept", "keptEnds.size() >= metadata::kTrimsKept"),
-    "a restored topic forgets its former retention": ("src/controller/kept_topics.cc", "if (plan->formerRetention) {", "if (false) {"),
+    "a restored topic forgets its former retention": ("src/planner/kept_topics.cc", "if (plan->formerRetention) {", "if (false) {"),
     "compaction joins hidden segments with later ones": ("src/storage/log_clean.cc", "log_.start.hiddenEnd();\n", "Offset(0);\n"),
     "an upload joins hidden records with later ones": ("src/tier/upload.cc", "segment.hiddenEnd = manifest.hiddenEnd;", ""),
     "an erasure conceals a file that also has later records": (ERASURE, "erased.mixed.push_back(offsets);", "{}"),

@@ -9,7 +9,7 @@ import sys
 
 import planting
 
-PLAN, FOLDERS, GROUPS = "src/controller/kept_topics.cc", "src/storage/log_directory_kept.cc", "src/coordinator/groups_kept.cc"
+PLAN, FOLDERS, GROUPS = "src/planner/kept_topics.cc", "src/storage/log_directory_kept.cc", "src/coordinator/groups_kept.cc"
 PRODUCERS, LEFTOVERS = "src/storage/producer_state.cc", "src/storage/disks/erasure.cc"
 
 FAULTS = {

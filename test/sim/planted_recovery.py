@@ -15,11 +15,11 @@ FAULTS = {
     "proof: a stored high watermark shows what was not acknowledged": (
         "src/replica/partition_follower.cc", "isDiverged ? log().end() : ", ""),
     "proof: retention follows the wall clock": ("src/storage/log_start.cc", "log_.home->wall.now()", "log_.home->shard.wallNow()"),
-    "time: a broker accepts older metadata": ("src/broker/rollback_guard.cc", "if (lineage == controller::Lineage::rolledBack)", "if (false)"),
+    "time: a broker accepts older metadata": ("src/broker/rollback_guard.cc", "if (lineage == quorum::Lineage::rolledBack)", "if (false)"),
     "time: all recoveries skip to the same producer id": (
-        "src/controller/quorum_recovery.cc", "generations * kSkippedProducerIds", "kSkippedProducerIds"),
-    "time: two rebuilt quorums never meet": ("src/controller/discovery.cc", "return member != nullptr &&", "return member == nullptr ||"),
-    "election: the first live replica wins": ("src/controller/log_comparison.cc", "if (isBetterLog(", "if (false && isBetterLog("),
+        "src/quorum/quorum_recovery.cc", "generations * kSkippedProducerIds", "kSkippedProducerIds"),
+    "time: two rebuilt quorums never meet": ("src/quorum/discovery.cc", "return member != nullptr &&", "return member == nullptr ||"),
+    "election: the first live replica wins": ("src/elections/log_comparison.cc", "if (isBetterLog(", "if (false && isBetterLog("),
 }
 
 TARGETS = ["test/sim/cluster/mq_sim"]

@@ -3,7 +3,7 @@
 
     test/sim/planted_replica.py [--list] [--seeds 40] [--build build] [NAME...]        in a tree without changes
 
-Each breaks one rule of src/replica/README.md or controller/elections.h. Hunted by random runs of four nodes, by the directed
+Each breaks one rule of src/replica/README.md or elections/elections.h. Hunted by random runs of four nodes, by the directed
 runs of test/unit/replica/ in the same simulated world, by the controller's scenarios, and by the processes of
 test/cluster/members_test.py; the quickest come first.
 """
@@ -15,16 +15,16 @@ import planting
 
 FOLLOWERS, PARTITION, LEADER, FOLLOWER, HEALER = (
     f"src/replica/{name}.cc" for name in ("followers", "partition", "partition_leader", "partition_follower", "healer"))
-ELECTIONS = "src/controller/elections.cc"
+ELECTIONS = "src/elections/elections.cc"
 
 FAULTS = {
     "union: a proposed member is not waited for": (FOLLOWERS, "  for (NodeId node : proposed_) count(node);\n", ""),
     "union: an unknown outcome counts as a refusal": (FOLLOWERS, "outcome != Outcome::refused", "outcome == Outcome::taken"),
     "position: an earlier session is heard": (FOLLOWERS, " || who.session < found->second.session", ""),
     "position: a member of another incarnation is taken": (
-        "src/controller/planner_partitions.cc", " || broker->epoch != member.brokerEpoch", ""),
+        "src/planner/planner_partitions.cc", " || broker->epoch != member.brokerEpoch", ""),
     "election: two logs are enough right after a change to fsync": (
-        "src/controller/elections.cc", "if (isUnsynced(", "if (false && isUnsynced("),
+        "src/elections/elections.cc", "if (isUnsynced(", "if (false && isUnsynced("),
     "high watermark: followers are not waited for": (FOLLOWERS, "  for (NodeId node : isr_) count(node);\n", ""),
     "high watermark: written counts as durable": (FOLLOWERS, "std::min(durable.end, position);", "position;"),
     "high watermark: it moves below min.insync.replicas": (LEADER, "  if (!followers_.mayCommit(replica_.inSyncNeeded())) return;\n", ""),
@@ -38,10 +38,10 @@ FAULTS = {
     "ISR: a fenced leader proposes": ("src/replica/in_sync.cc", " || self->fenced", ""),
     "ISR: a refusal that is explained is waited out": ("src/replica/in_sync.cc", "isOvertaken_ = true;", ""),
     "cold: the middle of a slice is not looked at": ("src/storage/segment.cc", "if (disk == Disk::avoid) cached.probe(", "if (false) cached.probe("),
-    "ISR: a wiped replica stays": ("src/controller/comeback.cc", " leaveFormerDirectory(partition);", ""),
+    "ISR: a wiped replica stays": ("src/elections/comeback.cc", " leaveFormerDirectory(partition);", ""),
     "ISR: an unverified replica stays without catching up": (
-        "src/controller/comeback.cc", "Elections::leave(partition, broker.id);", "partition.unverified.erase(broker.id);"),
-    "election: any replica may lead": ("src/controller/planner_brokers.cc", " || !rules.unclean", ""),
+        "src/elections/comeback.cc", "Elections::leave(partition, broker.id);", "partition.unverified.erase(broker.id);"),
+    "election: any replica may lead": ("src/planner/planner_brokers.cc", " || !rules.unclean", ""),
     "election: a removed replica stays eligible": (ELECTIONS, " || !has(partition.replicas, node)", ""),
     "epochs: a follower's last epoch is not looked at": (LEADER, "place.lastEpoch != kNoLeaderEpoch", "false"),
     "epochs: an empty log keeps an epoch that its leader has not": (FOLLOWER, "if (cut >= log().end() && log().start()", "if (false && log().start()"),

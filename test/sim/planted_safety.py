@@ -12,7 +12,7 @@ import sys
 import planting
 
 COMEBACK, COMPARISON, ELECTIONS, LEADERLESS, SAFETY = (
-    f"src/controller/{name}.cc" for name in ("comeback", "log_comparison", "elections", "leaderless", "safety_settings"))
+    f"src/elections/{name}.cc" for name in ("comeback", "log_comparison", "elections", "leaderless", "safety_settings"))
 
 FAULTS = {
     "rollback: every restart is trusted": (COMEBACK, "? older : unproven;", "? older : current;"),
@@ -28,7 +28,7 @@ FAULTS = {
         ELECTIONS, "defaults_(enforcedTopicDefaults(settings.topicDefaults, image))", "defaults_(settings.topicDefaults)"),
     "skew: a leader follows its own file": (
         "src/replica/partitions.cc",
-        "controller::enforcedTopicDefaults(config_.settings().topicDefaults, *image)", "config_.settings().topicDefaults"),
+        "elections::enforcedTopicDefaults(config_.settings().topicDefaults, *image)", "config_.settings().topicDefaults"),
     "skew: one node's page-cache wins": (SAFETY, "safest.isSynced || safety.isSynced", "safest.isSynced && safety.isSynced"),
     "skew: one node allows unclean elections": (
         SAFETY, "safest.isUncleanAllowed && safety.isUncleanAllowed", "safest.isUncleanAllowed || safety.isUncleanAllowed"),

@@ -22,7 +22,7 @@ FAULTS = {
         "src/tier/compaction.cc", "byStart[{aborted.first, aborted.producer}] = aborted", "byStart.insert({{aborted.last, {}}, aborted})"),
     "the local cleaner drops tombstones of tiered keys": (
         "src/storage/log_clean.cc", "  plan.deleteRetentionMs =", "  plan.isTail = false;\n  plan.expiresBelow = range.uncleanable;\n  plan.deleteRetentionMs ="),
-    "replicas start apart when tiering is off": ("src/controller/planner_tier.cc", "head.isEmpty() ? head.discardedEnd : head.end", "head.start"),
+    "replicas start apart when tiering is off": ("src/planner/planner_tier.cc", "head.isEmpty() ? head.discardedEnd : head.end", "head.start"),
     "freeing space needs a write": (PARTITION, "isTrimFailing_ = !changed;", ""),
     "the sweep deletes attempts that may still be committed": (SWEEP, "attempt.epoch >= rules.epoch &&", "attempt.epoch < LeaderEpoch(0) &&"),
     "the sweep leaves the objects of failed attempts": (SWEEP, "return attempt.sequence > rules.head.sequence &&", "return attempt.sequence > 0 &&"),

@@ -67,6 +67,10 @@ def without_comments(text):
 
 def check_layers(root):
     allowed = layers(root)
+    pure = set(re.findall(r"(\w+)!", (root / "test/tidy/layers.txt").read_text()))
+    for folder in sorted(pure):
+        if impure := allowed[folder] - pure - {"base"}:
+            yield f"test/tidy/layers.txt: {folder}/ is pure, but may include {' and '.join(sorted(impure))}"
     for path in code_files(root, "src"):
         parts = path.relative_to(root / "src").parts
         folder = parts[0] if len(parts) > 1 else "main"

@@ -5,7 +5,7 @@
 #include "admin/declarations/schemas.h"
 #include "base/escape.h"
 #include "config/topic_settings.h"
-#include "controller/topic_limits.h"
+#include "planner/topic_limits.h"
 #include "security/acl/acl_advice.h"
 #include "security/login/scram.h"
 #include "security/login/user_directory.h"
@@ -108,8 +108,8 @@ void exportQuota(Exported& out, const metadata::QuotaEntity& entity, const metad
 void exportLimit(Exported& out, const std::string& prefix, const config::Overrides& rules) {
   std::string counts, settings;
   for (const auto& [key, text] : rules) {
-    const Result<controller::LimitRule> rule = controller::parseLimitRule(key, text);
-    if (!isExported(out, fmt::format("{} of limit {}", escapeText(key), controller::limitName(prefix)),
+    const Result<planner::LimitRule> rule = planner::parseLimitRule(key, text);
+    if (!isExported(out, fmt::format("{} of limit {}", escapeText(key), planner::limitName(prefix)),
                     rule ? checkWritable({text}) : Result<void>(rule.failure())))
       continue;
     if (rule->row == nullptr)
@@ -118,7 +118,7 @@ void exportLimit(Exported& out, const std::string& prefix, const config::Overrid
       settings += fmt::format("{} = {}\n", tomlString(key), tomlString(text));
   }
   if (counts.empty() && settings.empty()) return;
-  out.toml += fmt::format("\n[[limit]]\nprefix = {}\n{}", tomlString(controller::writtenPrefix(prefix)), counts);
+  out.toml += fmt::format("\n[[limit]]\nprefix = {}\n{}", tomlString(planner::writtenPrefix(prefix)), counts);
   if (!settings.empty()) out.toml += "[limit.config]\n" + settings;
 }
 

@@ -10,9 +10,9 @@
 #include "base/units.h"
 #include "base/wording.h"
 #include "config/topic_settings.h"
-#include "controller/planner.h"
-#include "controller/topic_limits.h"
 #include "formats/base64.h"
+#include "planner/planner.h"
+#include "planner/topic_limits.h"
 #include "security/acl/acl_checks.h"
 #include "security/login/user_directory.h"
 #include "security/principal.h"
@@ -105,7 +105,7 @@ void Reader::readTopicList(const std::string& origin, std::string_view text) {
 
 void Reader::addTopic(const std::string& name, DeclaredTopic topic) {
   const std::string origin = topic.origin;
-  if (!accepts(origin, controller::checkTopicName(name))) return;
+  if (!accepts(origin, planner::checkTopicName(name))) return;
   if (metadata::isInternal(name))
     return notice(origin, fmt::format("topic {} has no effect: the brokers manage it", name));
   if (const auto [first, isNew] = declared_.topics.emplace(name, std::move(topic)); !isNew)
@@ -201,16 +201,16 @@ void Reader::addQuota(const metadata::QuotaEntity& entity, const Declared<std::m
 
 void Reader::addLimit(const std::string& prefix, Declared<config::Overrides> limit) {
   const std::string origin = limit.origin;
-  if (!accepts(origin, controller::checkLimitPrefix(prefix))) return;
+  if (!accepts(origin, planner::checkLimitPrefix(prefix))) return;
   if (const auto [first, isNew] = declared_.limits.emplace(prefix, std::move(limit)); !isNew)
     refuse(origin,
-           fmt::format("the limit {} is already declared at {}", controller::limitName(prefix), first->second.origin));
+           fmt::format("the limit {} is already declared at {}", planner::limitName(prefix), first->second.origin));
 }
 
 void Reader::addLimitRule(config::Overrides& rules, const std::string& key, const Declared<std::string>& rule) {
   if (rule.value.size() > kTextBytesMax)
     return refuse(rule.origin, fmt::format("the value is longer than {} bytes", kTextBytesMax));
-  const Result<controller::LimitRule> parsed = controller::parseLimitRule(key, rule.value);
+  const Result<planner::LimitRule> parsed = planner::parseLimitRule(key, rule.value);
   if (!parsed) refuse(rule.origin, parsed.failure().message);
   if (!rules.emplace(key, parsed ? parsed->toString() : "").second)
     refuse(rule.origin, quoteShort(key) + " is given twice");

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "admin/declarations/schemas.h"
-#include "controller/topic_limits.h"
+#include "planner/topic_limits.h"
 #include "security/acl/acl_advice.h"
 #include "security/login/scram.h"
 #include "security/principal.h"
@@ -79,10 +79,10 @@ void readLimitTable(Fields fields) {
   Reader& reader = fields.reader();
   const auto prefix = fields.requiredText("prefix");
   config::Overrides rules;
-  for (const std::string_view key : controller::kLimitCounts)
+  for (const std::string_view key : planner::kLimitCounts)
     if (const auto rule = fields.text(key)) reader.addLimitRule(rules, std::string(key), {fields.origin(key), *rule});
   fields.forEachSetting("config", [&](const std::string& name, const Declared<std::vector<std::string>>& given) {
-    if (std::ranges::count(controller::kLimitCounts, std::string_view(name)) > 0)
+    if (std::ranges::count(planner::kLimitCounts, std::string_view(name)) > 0)
       reader.refuse(given.origin, name + " is not a topic setting; write it beside prefix");
     else if (given.value.empty())
       reader.refuse(given.origin, config::quoted(name) + ": an empty list allows nothing");
@@ -92,7 +92,7 @@ void readLimitTable(Fields fields) {
   fields.refuseOthers();
   if (rules.empty()) reader.refuse(fields.origin(), "a limit needs a rule, such as partitions = \"1..48\"");
   if (prefix)
-    reader.addLimit(*prefix == controller::writtenPrefix("") ? "" : *prefix, {fields.origin(), std::move(rules)});
+    reader.addLimit(*prefix == planner::writtenPrefix("") ? "" : *prefix, {fields.origin(), std::move(rules)});
 }
 
 }  // namespace

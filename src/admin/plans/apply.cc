@@ -5,8 +5,8 @@
 #include "base/escape.h"
 #include "base/wording.h"
 #include "config/topic_settings.h"
-#include "controller/topic_limits.h"
 #include "metadata/record.h"
+#include "planner/topic_limits.h"
 #include "security/acl/acl_advice.h"
 #include "security/login/scram.h"
 #include "security/principal.h"
@@ -210,7 +210,7 @@ class ApplyPlanner {
     const bool isNew = !cluster_.limits.contains(prefix);
     const config::Overrides stored = isNew ? config::Overrides() : cluster_.limits.at(prefix);
     const Action action = isNew ? Action::create : wanted.value.empty() ? Action::remove : Action::change;
-    LimitDifference change{{action, "limit", std::string(controller::writtenPrefix(prefix)), wanted.origin}, prefix};
+    LimitDifference change{{action, "limit", std::string(planner::writtenPrefix(prefix)), wanted.origin}, prefix};
     for (const auto& [key, rule] : wanted.value)
       if (!stored.contains(key) || (stored.at(key) != rule && !options_.onlyCreates)) change.rules[key] = rule;
     for (const auto& [key, rule] : stored)
@@ -239,13 +239,13 @@ class ApplyPlanner {
   // The controller can validate a topic only against the limits that it has now.
   void checkNewTopicsAgainstLimits() {
     const metadata::ImageRef image = imageOfPlannedLimits();
-    controller::TopicLimits limits(*image, {});
+    planner::TopicLimits limits(*image, {});
     for (const TopicDifference& topic : plan_.newTopics) {
       const auto orLeast = [&](int32_t given, std::string_view key) {
         return given != -1 ? given : limits.nearestCount(topic.name, key, 1);
       };
-      controller::TopicShape shape{topic.name, orLeast(topic.partitions, controller::kLimitPartitions),
-                                   orLeast(topic.replicas, controller::kLimitReplicas)};
+      planner::TopicShape shape{topic.name, orLeast(topic.partitions, planner::kLimitPartitions),
+                                orLeast(topic.replicas, planner::kLimitReplicas)};
       for (const auto& [key, value] : topic.settings) shape.configs[key] = value.value_or("");
       limits.storeBounds(shape);
       if (const Result<void> allowed = limits.check(nullptr, shape); !allowed)

@@ -30,7 +30,7 @@ class DiskPlanner {
       spaces_.push_back({total, total - free, free - static_cast<double>(group.front().floorBytes)});
       for (const storage::DiskStatus& disk : group)
         disks_[disk.index] = {disk.index, &spaces_.back(),
-                              !disk.isCordoned && !disk.isSlow && disk.shortage == storage::DiskShortage::none};
+                              !disk.isCordoned && !disk.isSlow && disk.shortage == DiskShortage::none};
     }
     std::map<TopicIdPartition, const storage::MoveStatus*> moving;
     for (const storage::MoveStatus& move : layout.moves)

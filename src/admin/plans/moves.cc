@@ -4,8 +4,8 @@
 
 #include "base/escape.h"
 #include "base/wording.h"
-#include "controller/live_majority.h"
-#include "controller/requests.h"
+#include "quorum/live_majority.h"
+#include "quorum/requests.h"
 
 namespace mq::admin {
 namespace {
@@ -30,7 +30,7 @@ Result<Assignment> planOnUndrained(const ClusterLayout& layout, const PlanWish& 
     if (!usable.contains(id)) others[id] = broker.rack;
   }
   Result<Assignment> plan =
-      planReassignment(usable, layout.assigned, wish, others, wish.to ? controller::Sizes() : layout.sizes);
+      planReassignment(usable, layout.assigned, wish, others, wish.to ? balance::Sizes() : layout.sizes);
   if (plan || drained.empty()) return plan;
   return failure(
       plan.errorCode(),
@@ -165,8 +165,8 @@ Result<LeaderTransfer> planLeaderTransfer(const ClusterLayout& layout, const std
   return plan;
 }
 
-Result<Decommission> planDecommission(const ClusterLayout& layout, const controller::QuorumState& quorum,
-                                      int32_t broker, bool hasUnseenReplicas) {
+Result<Decommission> planDecommission(const ClusterLayout& layout, const quorum::QuorumState& quorum, int32_t broker,
+                                      bool hasUnseenReplicas) {
   const auto refuse = [&](Error error, std::string_view reason) {
     return failure(error, "cannot decommission broker {}: {}", broker, reason);
   };
@@ -181,9 +181,9 @@ Result<Decommission> planDecommission(const ClusterLayout& layout, const control
   const bool isOnline = isRegistered && layout.brokers.at(broker).isOnline;
   if (isOnline && std::ranges::count_if(layout.brokers, [](const auto& one) { return one.second.isOnline; }) == 1)
     return refuse(Error::invalidRequest, "it is the only broker online");
-  plan.isVoter = std::ranges::count(quorum.voters, NodeId(broker), &controller::QuorumState::Replica::id) > 0;
+  plan.isVoter = std::ranges::count(quorum.voters, NodeId(broker), &quorum::QuorumState::Replica::id) > 0;
   if (isOnline && plan.isVoter) {
-    if (const auto safe = controller::predictLiveMajority(quorum, NodeId(broker), false); !safe)
+    if (const auto safe = quorum::predictLiveMajority(quorum, NodeId(broker), false); !safe)
       return refuse(safe.errorCode(), safe.failure().message);
   }
   auto changes = planOnUndrained(layout, {.away = {broker}});

@@ -2,7 +2,7 @@
 #pragma once
 #include "admin/reassign_plan.h"
 
-namespace mq::controller {
+namespace mq::quorum {
 struct QuorumState;
 }
 
@@ -25,7 +25,7 @@ struct ClusterLayout {
   Racks alive;                        // the brokers that can take a new replica
   std::map<TopicPartition, Partition> partitions;
   Assignment assigned;  // of every partition, once its reassignment has ended
-  controller::Sizes sizes;
+  balance::Sizes sizes;
 
   void add(const TopicPartition& name, Partition partition, const Replicas& removing);
 };
@@ -60,7 +60,7 @@ struct Decommission {
   bool isVoter = false;
 };
 // `hasUnseenReplicas`: the broker holds replicas of topics that the layout lacks.
-Result<Decommission> planDecommission(const ClusterLayout& layout, const controller::QuorumState& quorum,
-                                      int32_t broker, bool hasUnseenReplicas);
+Result<Decommission> planDecommission(const ClusterLayout& layout, const quorum::QuorumState& quorum, int32_t broker,
+                                      bool hasUnseenReplicas);
 
 }  // namespace mq::admin

@@ -11,7 +11,6 @@
 #include "api/topic_lookup.h"
 #include "base/escape.h"
 #include "base/text_file.h"
-#include "controller/topic_limits.h"
 #include "monitor/groups/group_sweep.h"
 #include "monitor/history/client_history.h"
 #include "monitor/history/event_store.h"
@@ -20,6 +19,7 @@
 #include "monitor/rules/shares.h"
 #include "monitor/rules/slow_produce.h"
 #include "monitor/silences.h"
+#include "planner/topic_limits.h"
 #include "plugin/names.h"
 #include "runtime/pace.h"
 
@@ -60,18 +60,18 @@ void addMissingPolicies(Call& call, const security::Principal* principal, std::v
 
 Co<void> sweepLimits(Call& call, Explanation& into) {
   admin::Context& context = call.context;
-  if (!controller::hasLimits(context.image())) co_return;
+  if (!planner::hasLimits(context.image())) co_return;
   const config::TopicSettings defaults = admin::describedTopicDefaults(context);
   if (isAllowedOnCluster(call, admin::Operation::describeConfigs))
-    into.add(monitor::explainLimits({}, controller::TopicLimits(context.image(), defaults).exceededTotals()));
+    into.add(monitor::explainLimits({}, planner::TopicLimits(context.image(), defaults).exceededTotals()));
   const std::vector<metadata::TopicRef> topics = describableTopics(call);
   Pace pace(context.shard());
   for (const metadata::TopicRef& topic : topics) {
     if (pace.isDue()) co_await pace.pause();
     if (!context.allows(call.principal, security::onTopic(admin::Operation::describeConfigs, topic->name))) continue;
-    const controller::TopicLimits limits(context.image(), defaults);  // a pause may have replaced the image
+    const planner::TopicLimits limits(context.image(), defaults);  // a pause may have replaced the image
     into.add(monitor::explainLimits({monitor::Subject::Kind::topic, topic->name},
-                                    limits.violationsOf(controller::shapeOf(context.image(), *topic))));
+                                    limits.violationsOf(planner::shapeOf(context.image(), *topic))));
   }
 }
 

@@ -58,7 +58,7 @@ Reply getCluster(Call& call) {
 
 // --- the quorum
 
-Json quorumMember(const controller::QuorumState& quorum, const controller::QuorumState::Replica& member,
+Json quorumMember(const quorum::QuorumState& quorum, const quorum::QuorumState::Replica& member,
                   std::string_view role) {
   Json row = Json::object();
   row["node"] = member.id.value();
@@ -82,10 +82,10 @@ Reply getQuorum(Call& call) {
   co_return std::move(result);
 }
 
-Result<controller::ChangeVoterRequest> voterChangeOf(const controller::QuorumState& quorum, NodeId node, bool votes) {
+Result<quorum::ChangeVoterRequest> voterChangeOf(const quorum::QuorumState& quorum, NodeId node, bool votes) {
   for (const auto* members : {&quorum.voters, &quorum.observers}) {
-    const auto member = std::ranges::find(*members, node, &controller::QuorumState::Replica::id);
-    if (member != members->end()) return controller::ChangeVoterRequest{node, member->directory, votes};
+    const auto member = std::ranges::find(*members, node, &quorum::QuorumState::Replica::id);
+    if (member != members->end()) return quorum::ChangeVoterRequest{node, member->directory, votes};
   }
   return failure(Error::voterNotFound, "Node {} is neither a voter nor an observer. Start it with --controllers.",
                  node);
@@ -105,9 +105,8 @@ Reply changeVoters(Call& call, bool votes) {
   if (!changed) co_return changed.failure();
   Json result = Json::object();
   result["node"] = request->id.value();
-  result["voters"] =
-      std::ssize(quorum->voters) +
-      (votes ? 1 : -std::ranges::count(quorum->voters, request->id, &controller::QuorumState::Replica::id));
+  result["voters"] = std::ssize(quorum->voters) +
+                     (votes ? 1 : -std::ranges::count(quorum->voters, request->id, &quorum::QuorumState::Replica::id));
   result["dry_run"] = call.isDryRun();
   co_return std::move(result);
 }
@@ -145,12 +144,12 @@ Reply getFeatures(Call& call) {
 }
 
 Reply patchFeatures(Call& call) {
-  using Kind = controller::UpdateFeaturesRequest::Kind;
+  using Kind = planner::UpdateFeaturesRequest::Kind;
   const std::string& downgrade = call.text("downgrade");
   const Kind kind = downgrade == "no"     ? Kind::upgrade
                     : downgrade == "safe" ? Kind::safeDowngrade
                                           : Kind::unsafeDowngrade;
-  controller::UpdateFeaturesRequest request{.validateOnly = call.isDryRun()};
+  planner::UpdateFeaturesRequest request{.validateOnly = call.isDryRun()};
   for (const auto& [name, level] : call.at("levels").get_ref<const Json::object_t&>())
     request.features.push_back({name, level.get<int16_t>(), kind});
   const Result<void> updated = co_await admin::updateFeatures(call.context, call.principal, std::move(request));

@@ -72,7 +72,7 @@ Reply getDeleted(Call& call) {
 
 Reply getRestoreWindow(Call& call) {
   admin::RestoreWindow window = restoreWindowOf(call.context, nullptr);
-  int64_t partitions = controller::keptPartitionCount(call.context.image());
+  int64_t partitions = planner::keptPartitionCount(call.context.image());
   for (const Json& name : call.at("topic")) {
     const auto topic = describableTopic(call, name.get_ref<const std::string&>());
     if (!topic) co_return topic.failure();
@@ -86,9 +86,9 @@ Reply getRestoreWindow(Call& call) {
   Json result = {{"restorable_ms", window.ms}, {"reason", nullIfEmpty(window.whyNone)}};
   if (call.flag("trim")) {
     result["caveat"] = fmt::format("a partition keeps only its last {} trims", metadata::kTrimsKept);
-  } else if (partitions > controller::kKeptPartitionsMax) {
+  } else if (partitions > planner::kKeptPartitionsMax) {
     result["caveat"] = fmt::format("only {} deleted partitions are kept, so the youngest topics are erased at once",
-                                   controller::kKeptPartitionsMax);
+                                   planner::kKeptPartitionsMax);
   }
   co_return std::move(result);
 }
@@ -124,7 +124,7 @@ Co<std::set<std::string>> recordedNames(Call& call) {
 
 Co<Result<void>> eraseHiddenRecords(Call& call, metadata::TopicRef topic) {
   const auto erased =
-      co_await call.context.controllerFor(call.principal).ask(controller::EraseRecordsRequest{.topic = topic->id});
+      co_await call.context.controllerFor(call.principal).ask(planner::EraseRecordsRequest{.topic = topic->id});
   call.context.audit().changed(call.principal, "EraseDeletedRecords", security::Resource::topic(topic->name).toString(),
                                erased.errorCode());
   if (!erased) co_return erased.failure();

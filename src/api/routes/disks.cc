@@ -64,7 +64,7 @@ Json diskStatusRow(NodeId broker, const admin::DiskLayout& layout, const storage
           {"reason", nullIfEmpty(disk.reason)},
           {"metadata", disk.isHome},
           {"cordoned", disk.isCordoned},
-          {"full", disk.shortage != storage::DiskShortage::none},
+          {"full", disk.shortage != DiskShortage::none},
           {"replicas", replicas},
           {"leaving", leaving},
           {"size", ifOnline(bytes)},

@@ -29,7 +29,7 @@ constexpr std::string_view kTrafficRoute = "leaders.broker-traffic";
 
 // --- elections
 
-Json electionResult(const controller::ElectLeadersResponse& response, bool isDryRun) {
+Json electionResult(const planner::ElectLeadersResponse& response, bool isDryRun) {
   Json result = Json::object();
   result["elected"] = result["failed"] = Json::array();
   for (const auto& [name, outcome, loss] : response.partitions) {
@@ -46,13 +46,12 @@ Json electionResult(const controller::ElectLeadersResponse& response, bool isDry
   return result;
 }
 
-Reply runElection(Call& call, controller::ElectLeadersRequest request) {
-  Result<controller::ElectLeadersResponse> response;
+Reply runElection(Call& call, planner::ElectLeadersRequest request) {
+  Result<planner::ElectLeadersResponse> response;
   request.isPreview = call.isDryRun();
   if (call.isDryRun() &&
       !request.unclean)  // only the active controller knows the logs that an unclean election compares
-    response =
-        co_await admin::previewDecision(call.context, call.principal, &controller::Planner::electLeaders, request);
+    response = co_await admin::previewDecision(call.context, call.principal, &planner::Planner::electLeaders, request);
   else
     response = co_await admin::electLeaders(call.context, call.principal, request);
   if (!response) co_return response.failure();
@@ -64,7 +63,7 @@ Reply postElection(Call& call) {
   if (const auto allowed = authorizeOnCluster(call, admin::Operation::alter); !allowed) co_return allowed.failure();
   if (call.has("partitions") == call.flag("all"))
     co_return failure(Error::invalidRequest, "Give either 'partitions' or 'all'.");
-  controller::ElectLeadersRequest request{.all = call.flag("all"), .unclean = call.flag("unclean")};
+  planner::ElectLeadersRequest request{.all = call.flag("all"), .unclean = call.flag("unclean")};
   if (!request.all) {
     auto chosen = chosenPartitions(call);
     if (!chosen) co_return chosen.failure();
@@ -83,10 +82,10 @@ Reply postTransfer(Call& call) {
   const auto plan = co_await decideOnLayout(call, Pool::compute, allTopics(call.context.image()), decide);
   if (!plan) co_return plan.failure();
   if (const auto done = co_await startMoves(call, plan->changes); !done) co_return done.failure();
-  controller::ElectLeadersResponse expected;
+  planner::ElectLeadersResponse expected;
   for (const TopicPartition& name : plan->elected) expected.partitions.push_back({name, {}});
   if (call.isDryRun()) co_return electionResult(expected, true);
-  controller::ElectLeadersRequest request{.partitions = std::move(*chosen)};
+  planner::ElectLeadersRequest request{.partitions = std::move(*chosen)};
   co_return co_await runElection(call, std::move(request));
 }
 

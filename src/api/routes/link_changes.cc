@@ -12,7 +12,7 @@
 namespace mq::api {
 namespace {
 
-using LinkChange = controller::AlterLinkRequest::Kind;
+using LinkChange = planner::AlterLinkRequest::Kind;
 
 Json linkPlanResult(const link::Plan& plan) {
   Json result = encoded(omissionsOf(plan));
@@ -51,7 +51,7 @@ Reply postLink(Call& call) {
 }
 
 // Returns `result` once all brokers have the change.
-Reply commitLinkChange(Call& call, std::string_view action, controller::AlterLinkRequest request, Json result) {
+Reply commitLinkChange(Call& call, std::string_view action, planner::AlterLinkRequest request, Json result) {
   request.link.name = call.text("link");
   request.validateOnly = call.isDryRun();
   const auto changed = co_await link::changeLink(call.context, call.principal, action, std::move(request));
@@ -99,7 +99,7 @@ Reply changeLinkedTopics(Call& call, LinkChange kind, std::string_view action) {
   const auto found = findLink(call, Operation::alter);
   if (!found) return Result<Json>(found.failure());
   const auto names = call.at("topics").get<std::set<std::string>>();
-  controller::AlterLinkRequest request{.kind = kind};
+  planner::AlterLinkRequest request{.kind = kind};
   Json result = {{"topics", names}, {"partitions", Json::array()}};
   for (const std::string& name : names) {
     request.topics.push_back({.name = name});
@@ -115,7 +115,7 @@ Reply changeLinkedTopics(Call& call, LinkChange kind, std::string_view action) {
 }
 
 Reply postLinkRelease(Call& call) {
-  controller::AlterLinkRequest request{.kind = LinkChange::releaseGroups};
+  planner::AlterLinkRequest request{.kind = LinkChange::releaseGroups};
   call.at("groups").get_to(request.groups);
   for (const std::string& group : request.groups)
     request.items.push_back({{metadata::LinkItem::Kind::group, group}, metadata::LinkItemState{.isOwn = true}});

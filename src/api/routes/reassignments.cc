@@ -99,9 +99,9 @@ Reply getReassignments(Call& call) {
 // As ListPartitionReassignments, it shows all topics to a user who may describe the cluster.
 Reply getBalanceStatus(Call& call) {
   if (const auto allowed = authorizeOnCluster(call, admin::Operation::describe); !allowed) co_return allowed.failure();
-  const auto answer = co_await call.context.controller().ask(controller::DescribeBalanceRequest());
+  const auto answer = co_await call.context.controller().ask(balance::DescribeBalanceRequest());
   if (!answer) co_return answer.failure();
-  const auto& status = std::get<controller::BalanceStatus>(answer->response);
+  const auto& status = std::get<balance::BalanceStatus>(answer->response);
   Json result = {{"mode", status.mode}, {"notes", Json::array()}, {"moves", Json::array()}};
   for (const auto& [goal, text, isBlocked] : status.notes)
     result["notes"].push_back({{"goal", goalJson(goal)}, {"text", text}, {"blocked", isBlocked}});
@@ -191,7 +191,7 @@ Reply answerSizes(Call& call) {
 // --- changes
 
 Reply carryOut(Call& call, Pool pool, std::function<Result<admin::Assignment>(const admin::ClusterLayout&)> plan,
-               std::vector<controller::SpaceReport> reports = {}) {
+               std::vector<balance::SpaceReport> reports = {}) {
   struct Decided {
     Result<admin::Assignment> changes;
     Json summary;

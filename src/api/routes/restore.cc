@@ -20,8 +20,8 @@
 #include "api/routes/tables.h"
 #include "base/escape.h"
 #include "base/wording.h"
-#include "controller/keeping.h"
 #include "monitor/finding.h"
+#include "planner/keeping.h"
 #include "tier/restore/partition.h"
 #include "tier/tiering.h"
 
@@ -97,8 +97,8 @@ RestoredRow plannedRow(const metadata::Image& image, const TopicIdPartition& id,
   const int32_t index = id.partition;
   const metadata::Hidden* hidden = image.hidden(id).get();
   if (!starts) return {.partition = index, .missing = "no leader reported its records: " + messageOf(starts.failure())};
-  const controller::RecordsRestore plan = controller::planRecordsRestore(
-      hidden, since, metadata::StoredStart(starts->stored), starts->visible, starts->retained);
+  const planner::RecordsRestore plan = planner::planRecordsRestore(hidden, since, metadata::StoredStart(starts->stored),
+                                                                   starts->visible, starts->retained);
   std::vector<std::string> losses;
   OffsetRange expired{plan.wanted, plan.start};
   if (starts->hasUnreported && (plan.wanted < plan.available || starts->stored == starts->visible)) {
@@ -112,7 +112,7 @@ RestoredRow plannedRow(const metadata::Image& image, const TopicIdPartition& id,
   }
   if (hidden != nullptr) {
     const std::vector<metadata::CutHidden>& cuts = image.partition(id)->cutHidden;
-    const auto isLost = [&](const auto& cut) { return controller::isCutFromRestore(*hidden, cut, plan.wanted); };
+    const auto isLost = [&](const auto& cut) { return planner::isCutFromRestore(*hidden, cut, plan.wanted); };
     if (const auto cut = std::ranges::find_if(cuts, isLost); cut != cuts.end())
       losses.push_back(fmt::format("an unclean election has cut off the deleted records from offset {} on", cut->from));
   }
@@ -229,8 +229,8 @@ Co<Result<void>> confirmStarts(Call& call, metadata::TopicRef topic, RestoredRow
 }
 
 Co<Result<void>> lowerStarts(Call& call, metadata::TopicRef topic, const RestoredRows& rows) {
-  controller::RestoreRecordsRequest request{.topic = topic->id};
-  std::vector<controller::Change::Value> values;
+  planner::RestoreRecordsRequest request{.topic = topic->id};
+  std::vector<planner::Change::Value> values;
   for (const RestoredRow& row : rows) {
     if (!row.moves()) continue;
     request.partitions.push_back({row.partition, *row.newStart});
@@ -308,10 +308,10 @@ Json readersOf(admin::Context& context, const std::string& name) {
   return !policy.isOn || (!hasAcl && policy.allowEveryoneIfNoAcl) ? Json() : Json(readers);
 }
 
-Json topicRestoreResult(Call& call, const TopicId& id, const controller::RestorePlan& plan,
+Json topicRestoreResult(Call& call, const TopicId& id, const planner::RestorePlan& plan,
                         const std::set<std::string>& lostGroups) {
   RestoredRows rows;
-  for (const controller::RestoredPartition& one : plan.partitions) {
+  for (const planner::RestoredPartition& one : plan.partitions) {
     rows.push_back({static_cast<int32_t>(rows.size()), std::nullopt, one.start, one.end, one.missing});
     for (const auto& open : one.aborted) rows.back().abortedProducers.push_back(open.producer.value());
   }
@@ -362,7 +362,7 @@ Reply restoreKeptTopic(Call& call, TopicId id) {
     commits = co_await awaitCommits(call, id);
   }
   Json result;
-  const auto approve = [&](const controller::RestorePlan& plan) -> Result<void> {
+  const auto approve = [&](const planner::RestorePlan& plan) -> Result<void> {
     result = topicRestoreResult(call, id, plan, lostGroups);
     if (!doubt.empty()) result["warnings"].push_back(doubt);
     const bool aborts = std::ranges::any_of(plan.partitions, [](const auto& one) { return !one.aborted.empty(); });
@@ -380,7 +380,7 @@ Reply restoreKeptTopic(Call& call, TopicId id) {
     if (call.isDryRun() || call.flag("partial")) return {};
     if (isEarly) return failure(Error::policyViolation, "{}", kStillCommitting);
     if (lostGroups.empty()) return {};
-    const Result<void> records = controller::checkComplete(plan);
+    const Result<void> records = planner::checkComplete(plan);
     return failure(Error::policyViolation, "{}The offsets of {} were not kept: {}.",
                    records ? "" : records.failure().message + ". ", counted(lostGroups.size(), "group"),
                    monitor::someOf({lostGroups.begin(), lostGroups.end()}));

@@ -11,7 +11,7 @@
 #include "api/topic_lookup.h"
 #include "config/group_settings.h"
 #include "config/topic_settings.h"
-#include "controller/shown_setting.h"
+#include "planner/shown_setting.h"
 
 namespace mq::api {
 namespace {
@@ -114,7 +114,7 @@ Result<void> checkSettingsSeen(const Call& call, const metadata::ConfigResource&
   Json before = Json::object();
   for (const auto& entry : call.at("settings").get_ref<const Json::object_t&>()) {
     const std::string* value = stored->contains(entry.first) ? &stored->at(entry.first) : nullptr;
-    before[entry.first] = orNull(controller::shownSetting(resource.type, entry.first, value));
+    before[entry.first] = orNull(planner::shownSetting(resource.type, entry.first, value));
   }
   constexpr Operation kRead = Operation::describeConfigs;
   const security::Access toRead = call.has("topic")   ? security::onTopic(kRead, resource.name)

@@ -126,7 +126,7 @@ Reply listSubscriptions(Call& call) {
   *resources = inKeyOrder(std::move(*resources), nameOf);
   for (const metadata::ConfigResource& resource : pageByName(call, *resources, nameOf, result)) {
     Json item = {{"subscription", distinctUtf8(resource.name)}};
-    const auto entries = telemetry::describeSubscription(*call.context.image().configs(resource));
+    const auto entries = config::describeSubscription(*call.context.image().configs(resource));
     for (const config::Entry& entry : entries) item["settings"][entry.name] = entry.value;
     result["items"].push_back(std::move(item));
   }
@@ -145,7 +145,7 @@ Reply replaceSubscription(Call& call) {
   const security::Access toRead = security::onCluster(Operation::describeConfigs);
   if (auto same = checkValuesSeen(call, toRead, std::move(before), "The subscription has changed", result); !same)
     co_return same.failure();
-  controller::AlterConfigsRequest request;
+  planner::AlterConfigsRequest request;
   request.replaceAll = true;
   request.validateOnly = call.isDryRun();
   auto& changed = request.resources.emplace_back();

@@ -177,11 +177,11 @@ class TopicMutation {
   security::MutationBudget budget_;
 };
 
-Result<controller::NewTopic> wantedTopic(const Call& call) {
+Result<planner::NewTopic> wantedTopic(const Call& call) {
   constexpr std::pair<const char*, const char*> kShortcuts[] = {{"retention_ms", "retention.ms"},
                                                                 {"min_insync_replicas", "min.insync.replicas"},
                                                                 {"cleanup_policy", "cleanup.policy"}};
-  controller::NewTopic topic{.name = call.text("name")};
+  planner::NewTopic topic{.name = call.text("name")};
   if (call.has("partitions")) topic.partitions = call.integer32("partitions");
   if (call.has("replicas") && call.has("replication_factor"))
     return failure(Error::invalidRequest,
@@ -208,12 +208,12 @@ Result<controller::NewTopic> wantedTopic(const Call& call) {
 Reply postTopic(Call& call) {
   auto wanted = wantedTopic(call);
   if (!wanted) co_return wanted.failure();
-  controller::CreateTopicsRequest request{.validateOnly = call.isDryRun()};
+  planner::CreateTopicsRequest request{.validateOnly = call.isDryRun()};
   request.topics.push_back(std::move(*wanted));
   TopicMutation mutation(call);
   const auto response =
       co_await admin::createTopics(call.context, call.principal, std::move(request), mutation.options());
-  const Result<controller::CreatedTopic>& created = response.topics.at(0).result;
+  const Result<planner::CreatedTopic>& created = response.topics.at(0).result;
   mutation.settle(call.text("name"), created.errorCode());
   if (!created) co_return created.failure();
   co_await whenBrokersCaughtUp(call);
@@ -249,7 +249,7 @@ Co<Result<void>> checkRecordsToDelete(Call& call, metadata::TopicRef topic, Json
 }
 
 Co<Result<void>> deleteNamedTopic(Call& call, std::string name, Json& result) {
-  controller::TopicSelector selector{.name = name};
+  planner::TopicSelector selector{.name = name};
   if (call.isDryRun() || call.has("topic_id") || call.has("seen")) {
     if (auto allowed = admin::previewTopicDeletion(call.context, call.principal, name); !allowed) co_return allowed;
     if (auto same = checkTopicId(call); !same) co_return same;
@@ -259,7 +259,7 @@ Co<Result<void>> deleteNamedTopic(Call& call, std::string name, Json& result) {
       if (auto same = co_await checkRecordsToDelete(call, topic, result); !same || call.isDryRun()) co_return same;
     }
   }
-  controller::DeleteTopicsRequest request;
+  planner::DeleteTopicsRequest request;
   request.topics.push_back(std::move(selector));
   TopicMutation mutation(call);
   const auto response =
@@ -289,7 +289,7 @@ Reply postPartitions(Call& call) {
   const std::string& name = call.text("topic");
   if (auto same = checkTopicId(call); !same) co_return same.failure();
   const metadata::TopicRef before = call.context.image().topic(name);
-  controller::CreatePartitionsRequest request{.validateOnly = call.isDryRun()};
+  planner::CreatePartitionsRequest request{.validateOnly = call.isDryRun()};
   request.topics.push_back({.topic = name, .count = call.integer32("partitions")});
   TopicMutation mutation(call);
   const auto response =

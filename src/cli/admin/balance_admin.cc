@@ -41,7 +41,7 @@ void addSizes(Client& client, ClusterView& view) try {
   }
   view.sizes.highPercent = result->at("high_percent").get<int32_t>();
   for (const OutputJson& broker : result->at("brokers")) {
-    controller::Sizes::Broker& space = view.sizes.brokers[broker.at("id").get<int32_t>()];
+    balance::Sizes::Broker& space = view.sizes.brokers[broker.at("id").get<int32_t>()];
     space = {broker.at("log_bytes").get<int64_t>(), broker.at("free_bytes").get<int64_t>(),
              broker.at("disk_free_bytes").get<int64_t>()};
     for (const OutputJson& replica : broker.at("replicas"))

@@ -18,7 +18,6 @@
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
-#include "controller/requests.h"
 #include "wire/unregister_broker_request.h"
 #include "wire/unregister_broker_response.h"
 

@@ -8,7 +8,6 @@
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
-#include "controller/requests.h"
 #include "wire/add_raft_voter_request.h"
 #include "wire/add_raft_voter_response.h"
 #include "wire/api.h"
@@ -109,7 +108,7 @@ int changeQuorum(const Arguments& arguments, bool joins) {
   if (const std::string step = joins ? "" : stepToThirdVoter(client, quorum, id); !step.empty())
     printNote("without {}, two voters remain, and they cannot tolerate a failure; {}", what, step);
   if (arguments.has("dry-run")) {
-    if (const auto safe = controller::predictLiveMajority(stateOf(quorum), NodeId(id), joins); !safe)
+    if (const auto safe = quorum::predictLiveMajority(stateOf(quorum), NodeId(id), joins); !safe)
       failOnError(what, safe.errorCode(), safe.failure().message);
     printNote("would make {} {}", what, joins ? "a voter" : "an observer");
     return exitDone;

@@ -9,8 +9,8 @@
 #include "cli/client/admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
-#include "controller/metadata_position.h"
-#include "controller/quorum_recovery.h"
+#include "quorum/metadata_position.h"
+#include "quorum/quorum_recovery.h"
 #include "runtime/tasks.h"
 #include "runtime/uv/file_system.h"
 #include "runtime/uv/log.h"
@@ -30,7 +30,7 @@ std::string somePartitionsOf(std::vector<mq::TopicPartition> partitions) {
   return named == partitions.size() ? names : fmt::format("{} and {} more", names, partitions.size() - named);
 }
 
-void printRecovery(const controller::QuorumRecovery& recovery, NodeId node) {
+void printRecovery(const quorum::QuorumRecovery& recovery, NodeId node) {
   printLine(fmt::format("Node {} becomes the only voter of cluster {}. It knows {}.", node, recovery.cluster,
                         counted(recovery.topics, "topic")));
   printLine(fmt::format("Metadata changes after entry {} (term {}) are lost: topics, settings and reassignments.",
@@ -56,8 +56,8 @@ void printRecovery(const controller::QuorumRecovery& recovery, NodeId node) {
 
 NodeId ownerOfMetadata(FileSystem& files, const std::string& directory) {
   const std::string state = files.readFile(directory + "/state", 1_MiB);
-  for (size_t at : {size_t{0}, size_t{controller::log_format::kStateSecondCopyAt}})
-    if (auto copy = controller::log_format::decodeState(asBytes(state).subspan(std::min(at, state.size()))))
+  for (size_t at : {size_t{0}, size_t{quorum::log_format::kStateSecondCopyAt}})
+    if (auto copy = quorum::log_format::decodeState(asBytes(state).subspan(std::min(at, state.size()))))
       return copy->node;
   fail(exitFailed, "{}/state is damaged; choose another survivor", directory);
 }
@@ -73,12 +73,11 @@ int runClusterRecover(const Arguments& arguments) {
     const auto lock = files->lock(data + "/.lock", &holder);
     if (!lock) fail(exitConflict, "{} is in use by process {}; stop that node first", data, holder);
     const NodeId node = ownerOfMetadata(*files, directory);
-    const auto log =
-        controller::RaftLog::load(*files, *logger, {.directory = directory, .node = node, .mustExist = true});
+    const auto log = quorum::RaftLog::load(*files, *logger, {.directory = directory, .node = node, .mustExist = true});
     const int64_t seenTerm =
-        controller::readMetadataPosition(*files, *logger, data).value_or(controller::MetadataPosition()).term;
+        quorum::readMetadataPosition(*files, *logger, data).value_or(quorum::MetadataPosition()).term;
     Prng random(std::random_device{}());
-    const controller::QuorumRecovery recovery = controller::planQuorumRecovery(*log, seenTerm, random);
+    const quorum::QuorumRecovery recovery = quorum::planQuorumRecovery(*log, seenTerm, random);
     printRecovery(recovery, node);
     if (raft::generationOf(seenTerm) > raft::generationOf(recovery.last.term))
       printLine(
@@ -89,7 +88,7 @@ int runClusterRecover(const Arguments& arguments) {
     std::filesystem::create_directories(copy);
     std::filesystem::copy(directory, copy,
                           std::filesystem::copy_options::recursive | std::filesystem::copy_options::overwrite_existing);
-    controller::applyQuorumRecovery(*log, recovery);
+    quorum::applyQuorumRecovery(*log, recovery);
     complain(fmt::format("the quorum is rebuilt, and the old log is in {}. Start node {} first, then the others", copy,
                          node));
   } catch (const kj::Exception& error) {

@@ -11,8 +11,8 @@
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
 #include "config/group_settings.h"
+#include "config/subscription_settings.h"
 #include "config/topic_settings.h"
-#include "telemetry/subscriptions.h"
 #include "wire/list_config_resources_request.h"
 #include "wire/list_config_resources_response.h"
 
@@ -222,7 +222,7 @@ int runExplain(const Arguments& arguments) {
       {"broker", config::brokerTable(), "broker setting; can be changed while the broker runs"},
       {"topic", config::topicTable(), "topic setting; a topic that does not set it uses the broker's default"},
       {"group", config::groupTable(), "group setting"},
-      {"client-metrics", telemetry::subscriptionTable(), "setting of a subscription to client metrics"}};
+      {"client-metrics", config::subscriptionTable(), "setting of a subscription to client metrics"}};
   const auto isNamed = [&](const SettingOwner& one) { return one.flag != "broker" && arguments.has(one.flag); };
   if (std::ranges::any_of(owners, isNamed)) std::erase_if(owners, std::not_fn(isNamed));
   const auto owner =

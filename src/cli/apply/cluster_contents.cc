@@ -10,7 +10,7 @@
 #include "cli/client/security_admin.h"
 #include "cli/output.h"
 #include "config/topic_settings.h"
-#include "controller/topic_limits.h"
+#include "planner/topic_limits.h"
 #include "wire/describe_configs_request.h"
 #include "wire/describe_configs_response.h"
 #include "wire/explain_request.h"
@@ -90,7 +90,7 @@ void takeTopicSettings(const wire::DescribeConfigsResponse::DescribeConfigsResul
       topic.settings[entry.name] = *entry.value;
       continue;
     }
-    if (!entry.synonyms.empty() && entry.synonyms.front().name == controller::kLimitSynonym) continue;
+    if (!entry.synonyms.empty() && entry.synonyms.front().name == planner::kLimitSynonym) continue;
     if (source != config::Source::defaultValue || isSetInAnotherUnit(entry.name, *entry.value))
       read.brokerDefaults[entry.name] = *entry.value;
   }
@@ -152,7 +152,7 @@ void readLimits(Client& client, admin::ClusterContents& contents) {
       described.resources.push_back(
           {.resourceType = kLimitResource, .resourceName = limit.resourceName, .configurationKeys = std::nullopt});
     for (const auto response = client.call(described); const auto& result : response.results) {
-      failOnError("cannot read the limit " + controller::limitName(result.resourceName), result.errorCode,
+      failOnError("cannot read the limit " + planner::limitName(result.resourceName), result.errorCode,
                   result.errorMessage);
       for (const auto& rule : result.configs) contents.limits[result.resourceName][rule.name] = rule.value.value_or("");
     }

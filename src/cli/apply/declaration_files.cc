@@ -11,7 +11,7 @@
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
 #include "config/text.h"
-#include "controller/topic_limits.h"
+#include "planner/topic_limits.h"
 
 namespace mq::cli {
 namespace {
@@ -94,10 +94,9 @@ LoadedDeclarations loadDeclarations(const std::vector<std::string>& paths, int32
     reader.notice(topic.origin, fmt::format("the number of replicas is lowered to {}", replicasMax));
   }
   for (auto& [prefix, limit] : reader.declared().limits) {
-    const auto replicas = limit.value.find(controller::kLimitReplicas);
+    const auto replicas = limit.value.find(planner::kLimitReplicas);
     if (replicas == limit.value.end()) continue;
-    if (const auto rule = controller::parseLimitRule(replicas->first, replicas->second);
-        !rule || rule->low <= replicasMax)
+    if (const auto rule = planner::parseLimitRule(replicas->first, replicas->second); !rule || rule->low <= replicasMax)
       continue;
     replicas->second = std::to_string(replicasMax);
     reader.notice(limit.origin, fmt::format("the number of replicas is lowered to {}", replicasMax));

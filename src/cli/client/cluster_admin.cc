@@ -1,6 +1,6 @@
 #include "cli/client/cluster_admin.h"
 
-#include "controller/requests.h"
+#include "quorum/requests.h"
 #include "wire/describe_cluster_request.h"
 #include "wire/describe_quorum_request.h"
 
@@ -24,13 +24,13 @@ Quorum describeQuorum(Client& client) {
   return quorum;
 }
 
-controller::QuorumState stateOf(const Quorum& quorum) {
-  auto contactOf = [](const auto& member) -> controller::QuorumState::Replica {
+quorum::QuorumState stateOf(const Quorum& quorum) {
+  auto contactOf = [](const auto& member) -> quorum::QuorumState::Replica {
     return {.id = NodeId(member.replicaId),
             .lastFetch = WallMs(member.lastFetchTimestamp),
             .lastCaughtUp = WallMs(member.lastCaughtUpTimestamp)};
   };
-  controller::QuorumState state;
+  quorum::QuorumState state;
   std::ranges::transform(quorum.currentVoters, std::back_inserter(state.voters), contactOf);
   std::ranges::transform(quorum.observers, std::back_inserter(state.observers), contactOf);
   return state;

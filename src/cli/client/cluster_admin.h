@@ -2,7 +2,8 @@
 // with the exit code of its error.
 #pragma once
 #include "cli/client/admin.h"
-#include "controller/live_majority.h"
+#include "quorum/live_majority.h"
+#include "quorum/requests.h"
 #include "wire/describe_cluster_response.h"
 #include "wire/describe_log_dirs_request.h"
 #include "wire/describe_log_dirs_response.h"
@@ -14,7 +15,7 @@ wire::DescribeClusterResponse describeCluster(Client& client);  // with the brok
 
 using Quorum = wire::DescribeQuorumResponse::PartitionData;
 Quorum describeQuorum(Client& client);
-controller::QuorumState stateOf(const Quorum& quorum);  // with the members and their last contacts only
+quorum::QuorumState stateOf(const Quorum& quorum);  // with the members and their last contacts only
 
 using LogDirectory = wire::DescribeLogDirsResponse::DescribeLogDirsResult;
 std::vector<LogDirectory> logDirectories(Client& client, int32_t broker,

@@ -9,8 +9,8 @@
 #include "config/broker_settings.h"
 #include "config/group_settings.h"
 #include "config/setting.h"
+#include "config/subscription_settings.h"
 #include "config/topic_settings.h"
-#include "telemetry/subscriptions.h"
 #include "wire/describe_configs_request.h"
 #include "wire/incremental_alter_configs_request.h"
 #include "wire/incremental_alter_configs_response.h"
@@ -72,7 +72,7 @@ SettingChanges settingChanges(const std::vector<std::string>& assignments, const
   for (const std::string& key : unset) {
     // Brokers accept the removal of an unknown key, so a misspelling would pass unnoticed.
     if (!config::find(config::topicTable(), key) && !config::find(config::brokerTable(), key) &&
-        !config::find(config::groupTable(), key) && !config::find(telemetry::subscriptionTable(), key))
+        !config::find(config::groupTable(), key) && !config::find(config::subscriptionTable(), key))
       printNote("warning: {} is not a known topic or broker setting; check its spelling", quoteShort(key));
     changes.push_back({key, std::nullopt});
   }

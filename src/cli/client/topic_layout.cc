@@ -4,7 +4,7 @@
 #include "cli/client/partition_sizes.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
-#include "controller/topic_limits.h"
+#include "planner/topic_limits.h"
 #include "wire/describe_configs_request.h"
 #include "wire/describe_configs_response.h"
 #include "wire/list_partition_reassignments_request.h"
@@ -92,7 +92,7 @@ std::optional<TopicLayout> findLayout(Client& client, const std::string& topic, 
       if (!config.value) continue;
       layout.settings[config.name] = *config.value;
       if (config.configSource == kSetOnTopic) layout.ownSettings.insert(config.name);
-      if (!config.synonyms.empty() && config.synonyms.front().name == controller::kLimitSynonym)
+      if (!config.synonyms.empty() && config.synonyms.front().name == planner::kLimitSynonym)
         layout.bounds.insert(config.name);
     }
   }

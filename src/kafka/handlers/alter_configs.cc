@@ -9,7 +9,7 @@
 namespace mq::kafka {
 
 Co<wire::AlterConfigsResponse> alterConfigs(Request& request, wire::AlterConfigsRequest asked) {
-  controller::AlterConfigsRequest wish{.replaceAll = true, .validateOnly = asked.validateOnly};
+  planner::AlterConfigsRequest wish{.replaceAll = true, .validateOnly = asked.validateOnly};
   for (auto& resource : asked.resources) {
     auto& into = wish.resources.emplace_back();
     into.resource = {static_cast<metadata::ResourceType>(resource.resourceType), std::move(resource.resourceName)};

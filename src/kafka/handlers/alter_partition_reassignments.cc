@@ -10,7 +10,7 @@ namespace mq::kafka {
 
 Co<wire::AlterPartitionReassignmentsResponse> alterPartitionReassignments(
     Request& request, wire::AlterPartitionReassignmentsRequest asked) {
-  controller::AlterReassignmentsRequest wish{.partitions = {}, .mayChangeFactor = asked.allowReplicationFactorChange};
+  planner::AlterReassignmentsRequest wish{.partitions = {}, .mayChangeFactor = asked.allowReplicationFactorChange};
   std::vector<TopicPartition> partitions;
   for (const auto& topic : asked.topics) {
     for (const auto& partition : topic.partitions) {
@@ -27,7 +27,7 @@ Co<wire::AlterPartitionReassignmentsResponse> alterPartitionReassignments(
   response.allowReplicationFactorChange = asked.allowReplicationFactorChange;
   response.errorCode = answered.errorCode();
   response.errorMessage = messageOf(answered);
-  auto results = resultsOf<controller::AlterReassignmentsResponse>(std::move(answered), std::move(partitions));
+  auto results = resultsOf<planner::AlterReassignmentsResponse>(std::move(answered), std::move(partitions));
   forEachTopic(results, [&](const std::string& topic, auto of) {
     auto& into = response.responses.emplace_back();
     into.name = topic;

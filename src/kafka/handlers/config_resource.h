@@ -1,11 +1,11 @@
 // The response to either form of AlterConfigs.
 #pragma once
-#include "controller/requests.h"
+#include "planner/requests.h"
 
 namespace mq::kafka {
 
 template <class WireResponse>
-WireResponse toldPerResource(const controller::AlterConfigsResponse& altered) {
+WireResponse toldPerResource(const planner::AlterConfigsResponse& altered) {
   WireResponse response;
   for (const auto& resource : altered.resources) {
     auto& into = response.responses.emplace_back();

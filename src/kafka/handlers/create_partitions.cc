@@ -9,7 +9,7 @@
 namespace mq::kafka {
 
 Co<wire::CreatePartitionsResponse> createPartitions(Request& request, wire::CreatePartitionsRequest asked) {
-  controller::CreatePartitionsRequest wish{.validateOnly = asked.validateOnly};
+  planner::CreatePartitionsRequest wish{.validateOnly = asked.validateOnly};
   wire::CreatePartitionsResponse response;
   for (auto& topic : asked.topics) {
     auto& into = wish.topics.emplace_back();

@@ -11,8 +11,8 @@ namespace mq::kafka {
 
 namespace {
 
-controller::NewTopic wanted(wire::CreateTopicsRequest::CreatableTopic&& asked) {
-  controller::NewTopic topic{
+planner::NewTopic wanted(wire::CreateTopicsRequest::CreatableTopic&& asked) {
+  planner::NewTopic topic{
       .name = std::move(asked.name), .partitions = asked.numPartitions, .replicationFactor = asked.replicationFactor};
   for (const auto& assignment : asked.assignments) {
     auto& into = topic.assignments.emplace_back();
@@ -23,7 +23,7 @@ controller::NewTopic wanted(wire::CreateTopicsRequest::CreatableTopic&& asked) {
   return topic;
 }
 
-void describe(const Request& request, const controller::CreatedTopic& created,
+void describe(const Request& request, const planner::CreatedTopic& created,
               wire::CreateTopicsResponse::CreatableTopicResult& into) {
   into.topicId = created.id;
   into.errorMessage.reset();
@@ -51,7 +51,7 @@ void describe(const Request& request, const controller::CreatedTopic& created,
 Co<wire::CreateTopicsResponse> createTopics(Request& request, wire::CreateTopicsRequest asked) {
   constexpr size_t kUnlistedTopicsMax = 16;  // the response has all settings of each
   if (asked.topics.size() > kUnlistedTopicsMax) co_await admitListing(request);
-  controller::CreateTopicsRequest wish{.validateOnly = asked.validateOnly};
+  planner::CreateTopicsRequest wish{.validateOnly = asked.validateOnly};
   for (auto& topic : asked.topics) wish.topics.push_back(wanted(std::move(topic)));
   MutationQuota quota(request, /*strictFrom=*/6);
   auto created = co_await admin::createTopics(request.server, request.session.principal, std::move(wish),

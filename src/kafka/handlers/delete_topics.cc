@@ -15,7 +15,7 @@ constexpr int16_t kTopicIdsFrom = 6;
 
 Co<wire::DeleteTopicsResponse> deleteTopics(Request& request, wire::DeleteTopicsRequest asked) {
   wire::DeleteTopicsResponse response;
-  controller::DeleteTopicsRequest wish;
+  planner::DeleteTopicsRequest wish;
   for (auto& name : asked.topicNames) wish.topics.push_back({.name = std::move(name)});
   for (auto& topic : asked.topics) {
     if (topic.name && !topic.topicId.isZero()) {

@@ -38,7 +38,7 @@ Answered refused(const Asked& asked, const Failure& why) {
   return response;
 }
 
-std::vector<Answered::ReplicaState> statesOf(const std::vector<controller::QuorumState::Replica>& replicas,
+std::vector<Answered::ReplicaState> statesOf(const std::vector<quorum::QuorumState::Replica>& replicas,
                                              int16_t version) {
   std::vector<Answered::ReplicaState> states;
   for (const auto& replica : replicas) {

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "admin/topics.h"
-#include "controller/planner.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "metadata/image.h"
+#include "planner/planner.h"
 #include "wire/describe_topic_partitions_request.h"
 #include "wire/describe_topic_partitions_response.h"
 
@@ -65,8 +65,7 @@ wire::DescribeTopicPartitionsResponse describeTopicPartitions(Request& request,
     const bool isDenied = found.errorCode() == Error::topicAuthorizationFailed;
     if (!isDenied) topic.topicAuthorizedOperations = authorizedOperations(request, security::Resource::topic(*name));
     if (!found) {
-      topic.errorCode =
-          isDenied || controller::checkTopicName(*name) ? found.errorCode() : Error::invalidTopicException;
+      topic.errorCode = isDenied || planner::checkTopicName(*name) ? found.errorCode() : Error::invalidTopicException;
       response.topics.push_back(std::move(topic));
       continue;
     }

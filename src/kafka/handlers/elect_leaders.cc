@@ -22,10 +22,10 @@ Co<wire::ElectLeadersResponse> electLeaders(Request& request, wire::ElectLeaders
     response.errorCode = Error::invalidRequest;
     co_return response;
   }
-  controller::ElectLeadersRequest wish{.partitions = {},
-                                       .all = !asked.topicPartitions,
-                                       .unclean = type != ElectionType::preferred,
-                                       .isPreview = isPreview};
+  planner::ElectLeadersRequest wish{.partitions = {},
+                                    .all = !asked.topicPartitions,
+                                    .unclean = type != ElectionType::preferred,
+                                    .isPreview = isPreview};
   if (asked.topicPartitions) {
     for (const auto& topic : *asked.topicPartitions)
       for (int32_t partition : topic.partitions) wish.partitions.push_back({topic.topic, partition});
@@ -34,7 +34,7 @@ Co<wire::ElectLeadersResponse> electLeaders(Request& request, wire::ElectLeaders
   auto answered =
       co_await admin::electLeaders(request.server, request.session.principal, std::move(wish), asked.timeoutMs);
   if (!answered && request.version >= kErrorFrom) response.errorCode = answered.failure().error;
-  auto results = resultsOf<controller::ElectLeadersResponse>(std::move(answered), std::move(partitions));
+  auto results = resultsOf<planner::ElectLeadersResponse>(std::move(answered), std::move(partitions));
   forEachTopic(results, [&](const std::string& topic, auto of) {
     auto& into = response.replicaElectionResults.emplace_back();
     into.topic = topic;

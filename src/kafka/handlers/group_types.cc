@@ -51,7 +51,7 @@ void addWorkerSettings(const Request& request, wire::ShareGroupDescribeResponse:
 
 // Creates the missing internal topics as the member. The status of the response names the first failure.
 Co<void> createStreamsTopics(Request& request, coordinator::StreamsHeartbeat& heartbeat) {
-  controller::CreateTopicsRequest creation;
+  planner::CreateTopicsRequest creation;
   for (const auto& topic : heartbeat.missingTopics) {
     creation.topics.push_back({.name = topic.name, .partitions = topic.partitions});
     if (topic.replicationFactor != 0) creation.topics.back().replicationFactor = topic.replicationFactor;

@@ -11,7 +11,7 @@
 namespace mq::kafka {
 Co<wire::IncrementalAlterConfigsResponse> incrementalAlterConfigs(Request& request,
                                                                   wire::IncrementalAlterConfigsRequest asked) {
-  controller::AlterConfigsRequest wish{.validateOnly = asked.validateOnly};
+  planner::AlterConfigsRequest wish{.validateOnly = asked.validateOnly};
   for (auto& resource : asked.resources) {
     auto& into = wish.resources.emplace_back();
     into.resource = {static_cast<metadata::ResourceType>(resource.resourceType), std::move(resource.resourceName)};

@@ -4,11 +4,11 @@
 
 #include "admin/topics.h"
 #include "base/escape.h"
-#include "controller/planner.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "kafka/handlers/mutation_quota.h"
 #include "metadata/image.h"
+#include "planner/planner.h"
 #include "wire/metadata_request.h"
 #include "wire/metadata_response.h"
 
@@ -59,7 +59,7 @@ Result<metadata::TopicRef> findAsked(const Request& request, const Asked& asked)
   if (!asked.topicId.isZero()) return findTopic(request, asked.topicId);  // the id wins over a name
   if (!asked.name) return Error::invalidRequest;
   auto found = findTopic(request, *asked.name);
-  if (found.errorCode() == Error::unknownTopicOrPartition && !controller::checkTopicName(*asked.name))
+  if (found.errorCode() == Error::unknownTopicOrPartition && !planner::checkTopicName(*asked.name))
     return Error::invalidTopicException;
   return found;
 }
@@ -93,7 +93,7 @@ std::vector<std::string> missing(const Request& request, const std::vector<Asked
   std::set<std::string> names;
   for (const Asked& asked : topics) {
     if (asked.topicId.isZero() && asked.name && image.topic(*asked.name) == nullptr && !isInternal(*asked.name) &&
-        controller::checkTopicName(*asked.name) &&
+        planner::checkTopicName(*asked.name) &&
         request.server.allows(request.session.principal, security::onTopic(request.api.needs.topic, *asked.name))) {
       names.insert(*asked.name);
     }

@@ -7,8 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "controller/requests.h"
-
 namespace mq::kafka {
 
 // Of one that was refused as a whole every partition says so.

@@ -10,8 +10,8 @@
 namespace mq::kafka {
 
 Co<wire::UpdateFeaturesResponse> updateFeatures(Request& request, wire::UpdateFeaturesRequest asked) {
-  using Kind = controller::UpdateFeaturesRequest::Kind;
-  controller::UpdateFeaturesRequest wish{.features = {}, .validateOnly = asked.validateOnly};
+  using Kind = planner::UpdateFeaturesRequest::Kind;
+  planner::UpdateFeaturesRequest wish{.features = {}, .validateOnly = asked.validateOnly};
   std::vector<std::string> names;
   for (auto& update : asked.featureUpdates) {
     Kind kind = static_cast<Kind>(update.upgradeType);

@@ -8,7 +8,7 @@
 
 namespace mq::link {
 
-using LinkChange = controller::AlterLinkRequest;
+using LinkChange = planner::AlterLinkRequest;
 using StepResult = Co<Result<void>>;
 
 struct CutoverTopic {

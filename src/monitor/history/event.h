@@ -6,13 +6,13 @@
 #include <utility>
 #include <vector>
 
-#include "controller/changes.h"
 #include "formats/json_tree.h"
+#include "planner/changes.h"
 
 namespace mq::monitor {
 
-using controller::Change;
 using formats::Json;
+using planner::Change;
 
 // Every broker records the changes of the metadata, so their events have a place that all brokers agree on. Any other
 // event is recorded by one broker, which sends the others a copy if the event is administrative.
@@ -39,7 +39,7 @@ struct Event {
 
   // Not in `summary` or `details`, which older brokers show without a check of each subject. See changes.h.
   std::string principal = {}, address = {};
-  controller::Changes changes = {};
+  planner::Changes changes = {};
   size_t omittedChanges = 0;
 
   bool isAdministrative() const { return !changes.empty() || omittedChanges > 0; }

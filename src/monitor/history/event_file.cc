@@ -37,7 +37,7 @@ PackedEvent::PackedEvent(Event whole)
     : event(std::move(whole)), details(formats::jsonText(std::exchange(event.details, {}))) {
   bytes = sizeof(PackedEvent) + event.kind.size() + event.subject.size() + event.summary.size() + details.size();
   for (const auto& row : event.topics) bytes += sizeof(row) + row.first.size() + row.second.size() * sizeof(int32_t);
-  controller::Changes changes = std::exchange(event.changes, {});
+  planner::Changes changes = std::exchange(event.changes, {});
   const size_t bytesMax = hasFormerOffsets(event.kind) ? kOffsetChangeBytesMax : kChangeBytesMax;
   size_t changeBytes = 0;
   for (Change& change : changes) {

@@ -87,7 +87,7 @@ size_t nextToExpire(const std::deque<PackedEventRef>& events, size_t bytes) {
   return count > 1 && (2 * count > events.size() || 2 * ownBytes > bytes) ? first : 0;
 }
 
-Event storedEventOf(const controller::Event& change, NodeId recorder) {
+Event storedEventOf(const planner::Event& change, NodeId recorder) {
   return {.time = change.time,
           .kind = change.kind,
           .subject = change.broker == kNoNode ? "" : fmt::format("broker:{}", change.broker),
@@ -178,14 +178,14 @@ void EventStore::record(std::string kind, std::string subject, std::string summa
           .number = nextNumber_++});
 }
 
-Event EventStore::record(const controller::Event& change) {
+Event EventStore::record(const planner::Event& change) {
   Event event = storedEventOf(change, node_);
   event.number = nextNumber_++;
   const PackedEventRef packed = insert(std::move(event));
   return packed->unpacked(packed->event.topics);
 }
 
-void EventStore::add(const controller::Event& change) {
+void EventStore::add(const planner::Event& change) {
   lastChange_ = {.order = change.offset, .number = lastChange_.order == change.offset ? lastChange_.number + 1 : 0};
   // After a restart, the node may apply entries again that it had applied before.
   if (const auto kind = kinds_.find(change.kind); kind != kinds_.end()) {

@@ -10,14 +10,14 @@
 #include <string>
 #include <vector>
 
-#include "controller/events.h"
 #include "monitor/history/event_file.h"
+#include "planner/events.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 
 namespace mq::monitor {
 
-class EventStore final : public controller::EventLog {
+class EventStore final : public planner::EventLog {
  public:
   static constexpr size_t kKindEventsMax = 2000;
   static constexpr size_t kKindBytesMax = 1_MiB;
@@ -32,14 +32,14 @@ class EventStore final : public controller::EventLog {
   // See Event. `details` is an object. The caller bounds the size of an event, and should fold repetitions into one.
   void record(std::string kind, std::string subject, std::string summary, Json details = Json::object());
   // An administrative event that is not part of the metadata log. Returns it as it is kept.
-  Event record(const controller::Event& change);
+  Event record(const planner::Event& change);
   PackedEventRef insert(Event event);  // as it is, such as the copy from another broker
   // Newest first. findEvents() in event_search.h asks all brokers.
   std::vector<Event> find(const EventQuery& query) const;
   // The same as two lists of up to query.limit each: the changes of the metadata, and the other events.
   std::pair<std::vector<Event>, std::vector<Event>> findApart(const EventQuery& query) const;
 
-  void add(const controller::Event& change) override;
+  void add(const planner::Event& change) override;
 
  private:
   struct Kind {

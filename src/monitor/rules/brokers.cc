@@ -3,10 +3,10 @@
 #include <ranges>
 #include <set>
 
+#include "balance/placement.h"
 #include "base/wording.h"
-#include "controller/elections.h"
-#include "controller/outage.h"
-#include "controller/placement.h"
+#include "elections/elections.h"
+#include "elections/outage.h"
 #include "metadata/image.h"
 #include "monitor/finding_json.h"
 #include "monitor/history/reasons.h"
@@ -14,7 +14,7 @@
 namespace mq::monitor {
 namespace {
 
-using controller::Outage;
+using elections::Outage;
 
 constexpr size_t kConditionItemsShown = 5;
 
@@ -43,14 +43,14 @@ BrokerRoles rolesOfBroker(const metadata::Image& image, NodeId broker) {
 
 std::string adviceIfLost(const metadata::Image& image, NodeId broker, const BrokerRoles& roles) {
   const auto takers = std::ranges::count_if(std::views::values(image.brokers()), [&](const auto& other) {
-    return other->mayHold() && !controller::isDrained(image, other->id) && !controller::isCordoned(image, *other);
+    return other->mayHold() && !elections::isDrained(image, other->id) && !balance::isCordoned(image, *other);
   });
   if (std::cmp_less(takers, roles.replicationFactor)) return std::string(kReplaceLostBroker);
   return fmt::format("remove it: mq broker decommission {}", broker);
 }
 
 Finding stateFinding(const metadata::Broker& broker, const BrokerRoles& roles, bool hasAnswered) {
-  const Outage outage = controller::outageOf(broker);
+  const Outage outage = elections::outageOf(broker);
   const auto say = [&](std::string_view what) { return fmt::format("Broker {} {}.", broker.id, what); };
   if (outage == Outage::died)
     return {.cause = "broker-dead", .summary = say("is down: its process ended without a shutdown")};
@@ -143,7 +143,7 @@ Finding explainBrokerState(const metadata::Image& image, NodeId broker, bool has
   if (events.empty() && !registered->whyFenced.empty())
     state.evidence.push_back(fmt::format("The controller fenced it: {}.", registered->whyFenced));
   for (const Event& event : events) state.evidence.push_back(datedSentenceOf(event, now));
-  if (const Outage outage = controller::outageOf(*registered); outage == Outage::died || outage == Outage::silent)
+  if (const Outage outage = elections::outageOf(*registered); outage == Outage::died || outage == Outage::silent)
     state.evidence.push_back(
         fmt::format("{}bring it back; if it is lost for good, {}", kAdviceLabel, adviceIfLost(image, broker, roles)));
   return state;

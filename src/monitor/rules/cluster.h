@@ -20,7 +20,7 @@ std::vector<Finding> explainElections(const std::vector<Event>& events);  // the
 EventQuery startsQuery(WallMs now);
 std::vector<Finding> explainCrashes(const std::vector<Event>& starts, WallMs now);  // the result of that query
 
-// `violations` are those of controller::TopicLimits.
+// `violations` are those of planner::TopicLimits.
 std::vector<Finding> explainLimits(const Subject& subject, const std::vector<std::string>& violations);
 
 }  // namespace mq::monitor

@@ -4,19 +4,19 @@
 #include <fmt/ranges.h>
 
 #include "base/wording.h"
-#include "controller/elections.h"
-#include "controller/events.h"
-#include "controller/leaderless.h"
-#include "controller/outage.h"
+#include "elections/elections.h"
+#include "elections/leaderless.h"
+#include "elections/outage.h"
 #include "metadata/image.h"
 #include "monitor/history/reasons.h"
 #include "monitor/rules/recent_changes.h"
 #include "monitor/rules/topics.h"
+#include "planner/events.h"
 
 namespace mq::monitor {
 namespace {
 
-using controller::Outage;
+using elections::Outage;
 
 constexpr size_t kEvidenceLinesMax = 8;
 
@@ -50,7 +50,7 @@ Finding followerFinding(NodeId follower, Outage outage, std::string_view reason,
 // The caller puts the partitions in front of the summary.
 Finding leaderFinding(const metadata::Partition& partition, const Event* election, WallMs now) {
   const std::string reason = election != nullptr ? reasonIn(*election) : "";
-  if (election != nullptr && election->kind == controller::kUncleanElection && now - election->time < kRecentChangeMs)
+  if (election != nullptr && election->kind == planner::kUncleanElection && now - election->time < kRecentChangeMs)
     return {.cause = "leader-unclean", .summary = "an unclean election chose it, so records may be lost"};
   if (partition.leader == partition.replicas.front())
     return {.cause = "leader-preferred", .summary = "it is the preferred replica"};
@@ -75,7 +75,7 @@ class ReplicationRules {
 
   void findOffline(const std::vector<Event>& elections) {
     std::map<std::string, PartitionNumbers> byReason;
-    controller::WhyLeaderless whyLeaderless(*image_);
+    elections::WhyLeaderless whyLeaderless(*image_);
     for (const int32_t index : indexes_)
       if (at(index).leader == kNoNode) byReason[whyLeaderless(*topic_, at(index))].push_back(index);
     for (const auto& [why, offline] : byReason) {
@@ -121,7 +121,7 @@ class ReplicationRules {
       const Event* shrink = latestAbout(shrinks, missed.front(), follower);
       if (hasNode(at(missed.front()).away, follower)) storageFaults[follower] = "one of its disks is offline";
       Finding finding =
-          followerFinding(follower, broker != nullptr ? controller::outageOf(*broker) : Outage::none,
+          followerFinding(follower, broker != nullptr ? elections::outageOf(*broker) : Outage::none,
                           shrink != nullptr ? reasonIn(*shrink) : "", storageFaults[follower], names(missed));
       if (shrink != nullptr) finding.evidence.push_back(datedSentenceOf(*shrink, now_));
       if (const auto lines = fromLeaders.find(follower); lines != fromLeaders.end())
@@ -220,7 +220,7 @@ class ReplicationRules {
   const metadata::ImageRef image_;
   const metadata::TopicRef topic_;
   const PartitionNumbers indexes_;
-  const controller::Elections elections_;
+  const elections::Elections elections_;
   const WallMs now_;
   const std::string describe_;
   std::vector<Finding>& findings_;

@@ -2,6 +2,7 @@
 #pragma once
 #include <span>
 
+#include "base/disk_shortage.h"
 #include "storage/options.h"
 
 namespace mq::storage {

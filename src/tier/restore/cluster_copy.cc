@@ -5,8 +5,8 @@
 #include "base/check.h"
 #include "config/group_settings.h"
 #include "config/security_names.h"
-#include "controller/safety_settings.h"
-#include "telemetry/subscriptions.h"
+#include "config/subscription_settings.h"
+#include "elections/safety_settings.h"
 #include "tier/formats.h"
 #include "wire/codec.h"
 
@@ -33,7 +33,7 @@ bool mayCopySetting(metadata::ResourceType type, std::string_view name) {
   const config::Setting* row = nullptr;
   if (type == metadata::ResourceType::topic) row = config::find(config::topicTable(), name);
   if (type == metadata::ResourceType::group) row = config::find(config::groupTable(), name);
-  if (type == metadata::ResourceType::clientMetrics) row = config::find(telemetry::subscriptionTable(), name);
+  if (type == metadata::ResourceType::clientMetrics) row = config::find(config::subscriptionTable(), name);
   if (type == metadata::ResourceType::broker) {
     const auto prefixed = config::splitPrefix(name);
     row = prefixed ? prefixed->row : config::find(config::brokerTable(), name);
@@ -121,7 +121,7 @@ Result<Copy> decodeCopyAs(std::string_view magic, Bytes object) {
 }  // namespace
 
 config::Overrides topicDefaultsOf(const metadata::Image& image, const config::BrokerSettings& settings) {
-  config::TopicSettings enforced = controller::enforcedTopicDefaults(settings.topicDefaults, image);
+  config::TopicSettings enforced = elections::enforcedTopicDefaults(settings.topicDefaults, image);
   if (!settings.cleanerEnable) enforced.minCompactionLagMs = enforced.maxCompactionLagMs;
   config::Overrides defaults;
   for (const config::Section& section : config::topicTable()) {

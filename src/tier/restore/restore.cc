@@ -3,7 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "base/wording.h"
-#include "controller/topic_limits.h"
+#include "planner/topic_limits.h"
 #include "tier/in_parallel.h"
 #include "tier/restore/restored_topics.h"
 #include "tier/restore/settings.h"
@@ -46,7 +46,7 @@ Co<Result<void>> createRestoredAcls(RestoreContext& context, std::vector<metadat
                     [](const auto& a, const auto& b) { return std::tie(a.permission, a) < std::tie(b.permission, b); });
   for (size_t first = 0; first < acls.size(); first += kSecurityChangesPerEntry) {
     const auto some = std::span(acls).subspan(first, std::min(kSecurityChangesPerEntry, acls.size() - first));
-    controller::AlterSecurityRequest request;
+    planner::AlterSecurityRequest request;
     request.createAcls.assign(some.begin(), some.end());
     const auto created = co_await context.controller.alterSecurity(std::move(request));
     if (!created) co_return failure(created.errorCode(), "cannot restore the ACLs: {}", created.failure().message);
@@ -55,7 +55,7 @@ Co<Result<void>> createRestoredAcls(RestoreContext& context, std::vector<metadat
 }
 
 Co<Result<void>> restoreQuotas(RestoreContext& context, const MetadataCopy& copy) {
-  controller::AlterSecurityRequest request;
+  planner::AlterSecurityRequest request;
   for (const MetadataCopy::CopiedQuota& quota : copy.quotas) {
     metadata::QuotaEntity entity;
     for (const auto& part : quota.entity) entity[part.entityType] = part.entityName;
@@ -71,9 +71,9 @@ Co<Result<void>> restoreQuotas(RestoreContext& context, const MetadataCopy& copy
 }
 
 // Finds the settings that this cluster accepts, so that one value beyond its bounds does not cost the others.
-Co<void> restoreAcceptedSettings(RestoreContext& context, controller::AlterConfigsRequest::Resource wanted,
+Co<void> restoreAcceptedSettings(RestoreContext& context, planner::AlterConfigsRequest::Resource wanted,
                                  bool validateOnly, std::vector<std::string>& notes) {
-  controller::AlterConfigsRequest request{.validateOnly = validateOnly};
+  planner::AlterConfigsRequest request{.validateOnly = validateOnly};
   request.resources.push_back({.resource = wanted.resource});
   std::vector<config::Alteration>& accepted = request.resources[0].changes;
   std::vector<std::string> refusals;
@@ -84,7 +84,7 @@ Co<void> restoreAcceptedSettings(RestoreContext& context, controller::AlterConfi
     const std::vector<config::Alteration> open = std::exchange(wanted.changes, {});
     for (const config::Alteration& change : open) {
       accepted.push_back(change);
-      const controller::AlterConfigsResponse response = co_await context.controller.alterConfigs(request);
+      const planner::AlterConfigsResponse response = co_await context.controller.alterConfigs(request);
       const Result<void>& result = response.resources.at(0).result;
       if (result) continue;
       accepted.pop_back();
@@ -99,19 +99,19 @@ Co<void> restoreAcceptedSettings(RestoreContext& context, controller::AlterConfi
 // Settings that this cluster refuses become notes, so that they do not keep the records from coming back.
 Co<void> restoreDynamicSettings(RestoreContext& context, const MetadataCopy& copy, bool validateOnly,
                                 std::vector<std::string>& notes) {
-  controller::AlterConfigsRequest request{.validateOnly = validateOnly};
+  planner::AlterConfigsRequest request{.validateOnly = validateOnly};
   for (const MetadataCopy::CopiedResource& resource : copy.resources) {
-    controller::AlterConfigsRequest::Resource changed{
+    planner::AlterConfigsRequest::Resource changed{
         .resource = {static_cast<metadata::ResourceType>(resource.resourceType), resource.name}};
     changed.changes = restoredDynamicSettings(resource, *context.feed.image(), notes);
     if (!changed.changes.empty()) request.resources.push_back(std::move(changed));
   }
   if (request.resources.empty()) co_return;
-  const controller::AlterConfigsResponse response = co_await context.controller.alterConfigs(request);
+  const planner::AlterConfigsResponse response = co_await context.controller.alterConfigs(request);
   for (const auto& [resource, result] : response.resources) {
     if (result) continue;
     const auto wanted =
-        std::ranges::find(request.resources, resource, &controller::AlterConfigsRequest::Resource::resource);
+        std::ranges::find(request.resources, resource, &planner::AlterConfigsRequest::Resource::resource);
     // A group's settings decide whether it loses records, for example by its dead-letter topic.
     if (resource.type == metadata::ResourceType::group && result.errorCode() == Error::invalidConfig &&
         wanted != request.resources.end()) {
@@ -410,12 +410,11 @@ class RestoreFromStore {
     const config::TopicSettings settings = config::resolveTopic(context_.dynamicSettings.topicDefaults, overrides);
     isTiered_ = settings.remoteStorage;
     describePlans(settings);
-    controller::CreateTopicsRequest trial{.topics = {topic_}, .validateOnly = true};
-    const controller::CreateTopicsResponse tried = co_await context_.controller.createTopics(std::move(trial));
-    const Result<controller::CreatedTopic>& result = tried.topics.at(0).result;
+    planner::CreateTopicsRequest trial{.topics = {topic_}, .validateOnly = true};
+    const planner::CreateTopicsResponse tried = co_await context_.controller.createTopics(std::move(trial));
+    const Result<planner::CreatedTopic>& result = tried.topics.at(0).result;
     // Limits apply to the trial, but not to the restore, which also finds any other violation of a policy.
-    const bool mayBeLimit =
-        result.errorCode() == Error::policyViolation && controller::hasLimits(*context_.feed.image());
+    const bool mayBeLimit = result.errorCode() == Error::policyViolation && planner::hasLimits(*context_.feed.image());
     if (!result && !mayBeLimit) co_return result.failure();
     co_return Result<void>();
   }
@@ -440,7 +439,7 @@ class RestoreFromStore {
 
     int64_t producerIds = copy_->nextProducerId;
     for (const PartitionPlan& plan : plans_) producerIds = std::max(producerIds, plan.nextProducerId.value());
-    controller::RestoreFromStoreRequest request{
+    planner::RestoreFromStoreRequest request{
         .topic = topic_,
         .nextProducerId = std::min(producerIds, INT64_MAX / 2) + kRestoreProducerIdMargin,
         .id = restoredTopicId(request_.sourceTopic, context_.store.shard().random().uuid())};
@@ -466,7 +465,7 @@ class RestoreFromStore {
 
     const Result<controller::Answered> answered = co_await context_.controller.ask(std::move(request));
     if (!answered) co_return answered.failure();
-    const auto& created = std::get<controller::CreateTopicsResponse>(answered->response).topics.at(0).result;
+    const auto& created = std::get<planner::CreateTopicsResponse>(answered->response).topics.at(0).result;
     if (!created) co_return created.failure();
     context_.store.shard().log().info("tier-topic-restored", "restored topic {} from topic id {} of cluster {}",
                                       topic_.name, request_.sourceTopic, request_.sourceCluster);
@@ -483,7 +482,7 @@ class RestoreFromStore {
   bool hasRecords_ = false;
   std::map<std::string, ObjectUse> others_;
   std::vector<PartitionPlan> plans_;
-  controller::NewTopic topic_;
+  planner::NewTopic topic_;
   bool isTiered_ = false;
   wire::TierResponse response_;
 };

@@ -41,7 +41,7 @@ Co<Result<void>> proposeAdoption(RestoreContext& context, TopicIdPartition id, c
   head.manifest = next.key();
   const Result<ManifestRef> stored = co_await putManifest(context.store, std::move(next));
   if (!stored) co_return stored.failure();
-  controller::AlterTierRequest request{.broker = partition->leader, .partitions = {{id, partition->leaderEpoch, head}}};
+  planner::AlterTierRequest request{.broker = partition->leader, .partitions = {{id, partition->leaderEpoch, head}}};
   const auto response = co_await context.controller.alterTier(std::move(request));
   co_return response ? response->partitions.at(0).result : Result<void>(response.failure());
 }

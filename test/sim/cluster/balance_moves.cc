@@ -1,6 +1,6 @@
 #include "balance_moves.h"
 
-#include "controller/elections.h"
+#include "elections/elections.h"
 
 namespace mq::sim {
 namespace {
@@ -49,7 +49,7 @@ void MoveRules::checkBeginning(const metadata::Image& before, const metadata::Im
   fleet_.world.tell("{} moves from node {} to node {} for {}", name, from, to, nameOf(is.moveGoal));
   const auto always = [&](const auto& holds) { return holds(before) && holds(after); };
   const auto isUnfit = [&](const metadata::Image& at) {
-    return at.broker(to) == nullptr || !at.broker(to)->mayHold() || controller::isDrained(at, to) ||
+    return at.broker(to) == nullptr || !at.broker(to)->mayHold() || elections::isDrained(at, to) ||
            (to == cutOff && lagsBehindLeader(at, to));
   };
   if (always(isBalancingOff) || (isRepairOnly && !isRepair) || (was.leader == kNoNode && is.leader == kNoNode) ||

@@ -1,7 +1,7 @@
 #include "old_age.h"
 
 #include "answers.h"
-#include "controller/raft_log.h"
+#include "quorum/raft_log.h"
 #include "record/builder.h"
 #include "storage/file_names.h"
 #include "storage/partition_metadata.h"
@@ -19,7 +19,7 @@ int64_t largeNumber(Prng& random) {
   return static_cast<int64_t>(random.chance(1, 2) ? border - random.below(20) : random.between(1, 2 * border));
 }
 
-controller::Snapshot agedMetadata(const metadata::Image& image, Prng& random) {
+quorum::Snapshot agedMetadata(const metadata::Image& image, Prng& random) {
   std::vector<metadata::Record> changes{metadata::ProducerIdsRecord{image.nextProducerId() + largeNumber(random), {}}};
   for (const auto& [name, topic] : image.topics()) {
     for (int32_t index = 0; index < topic->partitionCount(); ++index) {
@@ -29,7 +29,7 @@ controller::Snapshot agedMetadata(const metadata::Image& image, Prng& random) {
       changes.emplace_back(metadata::PartitionsRecord{topic->id, index, {metadata::recordOf(partition)}, {}});
     }
   }
-  const controller::SnapshotId id{image.offset() + largeNumber(random), image.epoch() + kPastEpochs};
+  const quorum::SnapshotId id{image.offset() + largeNumber(random), image.epoch() + kPastEpochs};
   const auto aged = metadata::apply(std::make_shared<const metadata::Image>(image), changes, id.index, id.term).image;
   return {id, metadata::encodeRecords(metadata::recordsOf(*aged))};
 }
@@ -82,14 +82,14 @@ Co<void> ageCluster(Fleet& fleet, Workload& workload, Table& table) {
   if (!co_await fleet.settle()) violated("in-sync-again: a new cluster does not settle");
   const metadata::TopicRef topic = fleet.metadata.latest().topic(kTableTopic);
   const NodeId holder = topic->partition(0)->leader;
-  const controller::Snapshot snapshot = agedMetadata(fleet.metadata.latest(), fleet.random);
+  const quorum::Snapshot snapshot = agedMetadata(fleet.metadata.latest(), fleet.random);
   for (auto& broker : fleet.brokers) fleet.takeDown(*broker, false);
   co_await fleet.world.sleep(100ms);
   for (auto& broker : fleet.brokers) {
     const auto files = broker->node.disk().mount(std::make_shared<bool>(false), 0);
     const NodeId node = fleet.isAlone() ? holder : broker->id();
-    const auto log = controller::RaftLog::load(*files, workload.shard.log(),
-                                               {.directory = "/data/metadata", .node = node, .mustExist = true});
+    const auto log = quorum::RaftLog::load(*files, workload.shard.log(),
+                                           {.directory = "/data/metadata", .node = node, .mustExist = true});
     log->saveHardState({snapshot.id.term, kNoNode});
     KJ_REQUIRE(log->install(snapshot.id, snapshot.data));
     log->close();

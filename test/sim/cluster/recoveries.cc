@@ -3,11 +3,11 @@
 #include <fmt/ranges.h>
 
 #include "answers.h"
-#include "controller/elections.h"
-#include "controller/metadata_position.h"
-#include "controller/quorum_recovery.h"
+#include "elections/elections.h"
 #include "half_done.h"
 #include "ledger.h"
+#include "quorum/metadata_position.h"
+#include "quorum/quorum_recovery.h"
 #include "runtime/tasks.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
@@ -212,10 +212,10 @@ class RecoveryRun {
   void recover(Broker& broker) {
     note("recover", broker);
     const auto files = mountDiskOf(broker);
-    const auto log = controller::RaftLog::load(
-        *files, shard_->log(), {.directory = kMetadataDirectory, .node = broker.id(), .mustExist = true});
-    const auto seen = controller::readMetadataPosition(*files, shard_->log(), "/data");
-    controller::applyQuorumRecovery(*log, controller::planQuorumRecovery(*log, seen ? seen->term : 0, random_));
+    const auto log = quorum::RaftLog::load(*files, shard_->log(),
+                                           {.directory = kMetadataDirectory, .node = broker.id(), .mustExist = true});
+    const auto seen = quorum::readMetadataPosition(*files, shard_->log(), "/data");
+    quorum::applyQuorumRecovery(*log, quorum::planQuorumRecovery(*log, seen ? seen->term : 0, random_));
   }
 
   // The manual's last step after a recovery.
@@ -243,8 +243,7 @@ class RecoveryRun {
     std::vector<Address> serving;
     std::set<TopicPartition> withRecords;
     for (auto& broker : fleet_.brokers) {
-      if (!broker->isServing() ||
-          controller::mayLead(fleet_.metadata.latest(), broker->id()) == controller::MayLead::no)
+      if (!broker->isServing() || elections::mayLead(fleet_.metadata.latest(), broker->id()) == elections::MayLead::no)
         continue;
       serving.push_back(addresses_[broker->node.id() - 1]);
       for (int32_t index = 0; index < Ledger::kPartitions; ++index)

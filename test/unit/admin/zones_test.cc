@@ -6,9 +6,9 @@
 
 #include "../seeds.h"
 #include "admin/plans/moves.h"
+#include "balance/placement.h"
 #include "base/random.h"
-#include "controller/placement.h"
-#include "controller/requests.h"
+#include "quorum/requests.h"
 
 namespace mq::admin {
 namespace {
@@ -89,11 +89,11 @@ class ZonedCluster {
   void createTopic() {
     const size_t factor = random_.between(1, 4), minInSync = random_.between(1, factor);
     auto loads = loadsAfter(assigned_, {});
-    std::vector<controller::Placement::Broker> row;
+    std::vector<balance::Placement::Broker> row;
     row.reserve(brokers_.size());
     for (const auto& [id, broker] : brokers_)
       row.push_back({NodeId(id), broker.rack, loads[id].leads, loads[id].holds, !isUndrained(id), !isLive(id)});
-    const auto placed = controller::Placement(row, INT32_MAX)
+    const auto placed = balance::Placement(row, INT32_MAX)
                             .place(static_cast<int32_t>(random_.between(1, random_.chance(1, 3) ? 3 : 70)),
                                    static_cast<int32_t>(factor), minInSync);
     REQUIRE(placed.has_value() == (factor <= brokers_.size() && !brokersThat(&ZonedCluster::isLive).empty()));

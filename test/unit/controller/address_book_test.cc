@@ -1,10 +1,10 @@
-#include "controller/address_book.h"
+#include "quorum/address_book.h"
 
 #include <doctest/doctest.h>
 
-#include "controller/quorum.h"
+#include "quorum/quorum.h"
 
-namespace mq::controller {
+namespace mq::quorum {
 namespace {
 
 const Address kListed{"listed", 1}, kSaid{"said", 1}, kHeard{"heard", 1}, kMoved{"moved", 1};
@@ -83,4 +83,4 @@ TEST_CASE("AddressBook: who leaves the quorum is forgotten, unless listed; who i
   CHECK(book.all() == std::map<NodeId, Address>{{NodeId(2), kListed}, {NodeId(4), kSaid}});
 }
 
-}  // namespace mq::controller
+}  // namespace mq::quorum

@@ -1,10 +1,10 @@
-#include "controller/balance_clocks.h"
+#include "balance/balance_clocks.h"
 
 #include <doctest/doctest.h>
 
 #include "metadata/record.h"
 
-namespace mq::controller {
+namespace mq::balance {
 namespace {
 
 // Six brokers, which all hold a replica. Like a standby voter, the clocks observe only changes.
@@ -61,4 +61,4 @@ TEST_CASE("balance clocks: repairs wait after an outage, but not after a restart
 }
 
 }  // namespace
-}  // namespace mq::controller
+}  // namespace mq::balance

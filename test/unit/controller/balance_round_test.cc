@@ -1,17 +1,18 @@
 // The balancer's rounds on random clusters with unequal disks and moves in flight, and on the cases of its guards.
-#include "controller/balance_round.h"
+#include "balance/balance_round.h"
 
 #include <numeric>
 #include <ranges>
 
 #include <doctest/doctest.h>
 
+#include "balance/partition_growth.h"
+#include "balance/reassign_plan.h"
 #include "base/random.h"
-#include "controller/elections.h"
-#include "controller/partition_growth.h"
-#include "controller/reassign_plan.h"
+#include "elections/elections.h"
 
-namespace mq::controller {
+namespace mq::balance {
+using namespace elections;
 namespace {
 
 using metadata::MoveGoal;
@@ -520,4 +521,4 @@ TEST_CASE("balance round: an operator's plan relieves a full broker, and fills n
   for (int32_t id = 1; id <= 4; ++id) CHECK(cluster.bytesOn(id) <= 70 * kGB);
 }
 
-}  // namespace mq::controller
+}  // namespace mq::balance

@@ -8,11 +8,14 @@
 
 #include "../seeds.h"
 #include "controller/local_replica.h"
-#include "controller/long_turn.h"
 #include "metadata/print.h"
+#include "quorum/long_turn.h"
 #include "sim_world.h"
 
 using namespace mq;
+using namespace mq::elections;
+using namespace mq::planner;
+using namespace mq::quorum;
 using namespace mq::controller;
 using mq::sim::DiskOperation;
 using mq::sim::SimNode;

@@ -1,6 +1,6 @@
 // How a node with an empty metadata log finds its quorum: over a fake of the other nodes, since what matters is what
 // they say.
-#include "controller/discovery.h"
+#include "quorum/discovery.h"
 
 #include <doctest/doctest.h>
 
@@ -8,6 +8,7 @@
 #include "sim_world.h"
 
 using namespace mq;
+using namespace mq::quorum;
 using namespace mq::controller;
 
 namespace {
@@ -15,7 +16,7 @@ namespace {
 Uuid directoryOf(int32_t node) { return Uuid::fromHalves(7, static_cast<uint64_t>(node)); }
 raft::Replica replicaOf(int32_t node) { return {NodeId(node), directoryOf(node)}; }
 
-class FakePeers final : public Peers {
+class FakePeers final : public controller::Peers {
  public:
   void setPeers(const std::map<NodeId, Address>& peers) override { addresses = peers; }
   void send(const raft::Message& message) override { sent.push_back(message); }

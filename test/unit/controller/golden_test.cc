@@ -9,12 +9,15 @@
 #include <iterator>
 
 #include "controller/controller.h"
-#include "controller/raft_log.h"
 #include "metadata/print.h"
 #include "metadata/record.h"
+#include "quorum/raft_log.h"
 #include "sim_world.h"
 
 using namespace mq;
+using namespace mq::elections;
+using namespace mq::planner;
+using namespace mq::quorum;
 using namespace mq::controller;
 using mq::sim::SimNode;
 using mq::sim::SimWorld;

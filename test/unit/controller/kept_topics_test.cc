@@ -1,12 +1,12 @@
 // The controller's decisions about deleted topics, applied to an image.
-#include "controller/kept_topics.h"
+#include "planner/kept_topics.h"
 
 #include <doctest/doctest.h>
 
-#include "controller/planner.h"
 #include "metadata/print.h"
+#include "planner/planner.h"
 
-namespace mq::controller {
+namespace mq::planner {
 namespace {
 
 constexpr int64_t kKeptDayMs = 86'400'000;
@@ -53,7 +53,7 @@ struct KeptCluster {
     commit(planner.expireKeptTopics(now()).records);
   }
   // "done", or the message of the refusal.
-  std::string restore(std::map<int32_t, storage::KeptCopy> copies, RestoreKeptTopicRequest request = {}) {
+  std::string restore(std::map<int32_t, KeptCopy> copies, RestoreKeptTopicRequest request = {}) {
     request.id = id;
     for (const auto& [node, copy] : copies) request.reports.push_back({NodeId(node), -1, {copy}});
     const auto plan = planner.restoreKeptTopic(now(), request);
@@ -69,7 +69,7 @@ struct KeptCluster {
   TopicId id;
 };
 
-storage::KeptCopy keptUpTo(int64_t end, bool wasOpen = true) {
+KeptCopy keptUpTo(int64_t end, bool wasOpen = true) {
   return {.end = Offset(end),
           .lastEpoch = LeaderEpoch(0),
           .lastEpochStart = Offset(0),
@@ -133,7 +133,7 @@ TEST_CASE("kept topics: only a whole copy of a replica that was in sync proves t
   KeptCluster cluster;
   cluster.edit([](metadata::Partition& partition) { partition.isr.pop_back(); });
   cluster.remove("t");
-  storage::KeptCopy cut = keptUpTo(7);
+  KeptCopy cut = keptUpTo(7);
   cut.formerEnd = Offset(9);
   CHECK(cluster.restore({{2, cut}, {3, keptUpTo(5)}}) ==
         "1 partition cannot be restored completely. t-0: offsets 7 to 8 are missing (broker 1 does not answer, "
@@ -221,4 +221,4 @@ TEST_CASE("kept topics: short-lived ones do not displace an old one, and none ou
 }
 
 }  // namespace
-}  // namespace mq::controller
+}  // namespace mq::planner

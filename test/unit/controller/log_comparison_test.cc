@@ -1,8 +1,8 @@
-#include "controller/log_comparison.h"
+#include "elections/log_comparison.h"
 
 #include <doctest/doctest.h>
 
-namespace mq::controller {
+namespace mq::elections {
 
 TEST_CASE("comparison: of logs with the same end, the higher start wins unless the partition was tiered") {
   const TopicIdPartition id{};
@@ -98,4 +98,4 @@ TEST_CASE("comparison: equal logs end a reassignment that only removes a replica
   CHECK(partition.leader == staying);
 }
 
-}  // namespace mq::controller
+}  // namespace mq::elections

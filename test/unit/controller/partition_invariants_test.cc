@@ -1,21 +1,20 @@
-#include "controller/partition_invariants.h"
+#include "elections/partition_invariants.h"
 
 #include <doctest/doctest.h>
 
-#include "controller/elections.h"
+#include "elections/elections.h"
 
-namespace mq::controller {
+namespace mq::elections {
 namespace {
 
 metadata::Partition soundPartition() {
   return {.replicas = {NodeId(1), NodeId(2), NodeId(3)}, .isr = {NodeId(1), NodeId(2)}, .leader = NodeId(1)};
 }
 
-struct InvariantLog final : Logger {
-  InvariantLog() { logBrokenInvariants(this); }
-  ~InvariantLog() override { logBrokenInvariants(nullptr); }
-  bool enabled(LogLevel) const override { return true; }
-  void write(LogLevel, std::string_view, std::string_view text) override { lines.emplace_back(text); }
+struct LoggedInvariants {
+  LoggedInvariants() { logBrokenInvariants(&log); }
+  ~LoggedInvariants() { logBrokenInvariants(nullptr); }
+  InvariantLog log = [this](std::string_view text) { lines.emplace_back(text); };
   std::vector<std::string> lines;
 };
 
@@ -45,7 +44,7 @@ TEST_CASE("partition invariants: each one can break") {
 }
 
 TEST_CASE("partition invariants: with a log, a change that breaks one ends the leader instead") {
-  InvariantLog log;
+  LoggedInvariants log;
   metadata::Partition broken = soundPartition(), moved = soundPartition();
   broken.leader = NodeId(3);
   moved.leader = NodeId(2);
@@ -68,4 +67,4 @@ TEST_CASE("partition invariants: with a log, a change that breaks one ends the l
   CHECK(log.lines[0].contains("t-0"));
 }
 
-}  // namespace mq::controller
+}  // namespace mq::elections

@@ -1,11 +1,12 @@
 #include <doctest/doctest.h>
 
-#include "controller/keeping.h"
-#include "controller/partition_invariants.h"
-#include "controller/planner.h"
+#include "elections/partition_invariants.h"
 #include "metadata/print.h"
+#include "planner/keeping.h"
+#include "planner/planner.h"
 
-namespace mq::controller {
+namespace mq::planner {
+using namespace elections;
 namespace {
 
 constexpr int64_t kHourMs = 3'600'000, kDayMs = 24 * kHourMs, kWeekMs = 7 * kDayMs;
@@ -241,4 +242,4 @@ TEST_CASE("The level is lowered only when hidden records are removed, and then n
   CHECK(cluster.propose(cluster.trimTo(40)) == Error::policyViolation);
 }
 
-}  // namespace mq::controller
+}  // namespace mq::planner

@@ -1,9 +1,9 @@
 #include <doctest/doctest.h>
 
-#include "controller/planner.h"
 #include "metadata/print.h"
+#include "planner/planner.h"
 
-namespace mq::controller {
+namespace mq::planner {
 namespace {
 
 // Applies each decision through the log's encoding.
@@ -75,4 +75,4 @@ TEST_CASE("A snapshot keeps ACLs, users and quotas, and printing it shows no sec
   for (const char* secret : {"SALT", "STOREDKEY", "SERVERKEY", "LOGINSECRET"}) CHECK_FALSE(text.contains(secret));
 }
 
-}  // namespace mq::controller
+}  // namespace mq::planner

@@ -1,6 +1,6 @@
 // A quorum of whole replicas in the simulated world: RaftDriver over RaftLog on a disk that loses what was not synced,
 // and over the links of peer/.
-#include "controller/raft_driver.h"
+#include "quorum/raft_driver.h"
 
 #include <doctest/doctest.h>
 
@@ -14,7 +14,7 @@
 #include "sim_world.h"
 
 using namespace mq;
-using namespace mq::controller;
+using namespace mq::quorum;
 
 namespace {
 

@@ -1,4 +1,4 @@
-#include "controller/raft_log.h"
+#include "quorum/raft_log.h"
 
 #include <doctest/doctest.h>
 
@@ -12,8 +12,9 @@
 #include "sim_disk.h"
 
 using namespace mq;
-using namespace mq::controller;
-using namespace mq::controller::log_format;
+using namespace mq::planner;
+using namespace mq::quorum;
+using namespace mq::quorum::log_format;
 using mq::sim::DiskOperation;
 using mq::sim::SimDisk;
 

@@ -8,11 +8,12 @@
 
 #include <doctest/doctest.h>
 
-#include "controller/leaderless.h"
-#include "controller/raft_log.h"
+#include "elections/leaderless.h"
+#include "quorum/raft_log.h"
 #include "sim_world.h"
 
-namespace mq::controller {
+namespace mq::quorum {
+using namespace elections;
 namespace {
 
 class UnreadLog : public Logger {
@@ -96,4 +97,4 @@ TEST_CASE("replica trust: absent directories of all kinds are told apart in one 
   CHECK(metadata::encodeAbsentDirectories(named) == stored);
 }
 
-}  // namespace mq::controller
+}  // namespace mq::quorum

@@ -1,10 +1,10 @@
-#include "controller/returning_leaders.h"
+#include "elections/returning_leaders.h"
 
 #include <doctest/doctest.h>
 
 #include "metadata/record.h"
 
-namespace mq::controller {
+namespace mq::elections {
 namespace {
 
 TEST_CASE("returning leaders: a replica that drops out again and again waits longer each time") {
@@ -42,4 +42,4 @@ TEST_CASE("returning leaders: a replica that drops out again and again waits lon
 }
 
 }  // namespace
-}  // namespace mq::controller
+}  // namespace mq::elections

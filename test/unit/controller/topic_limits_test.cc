@@ -1,13 +1,13 @@
-#include "controller/topic_limits.h"
+#include "planner/topic_limits.h"
 
 #include <functional>
 
 #include <doctest/doctest.h>
 
-#include "controller/changes.h"
-#include "controller/planner.h"
+#include "planner/changes.h"
+#include "planner/planner.h"
 
-namespace mq::controller {
+namespace mq::planner {
 namespace {
 
 using Settings = std::map<std::string, std::optional<std::string>>;  // no value: remove
@@ -318,4 +318,4 @@ TEST_CASE("limits: the spellings of a rule") {
 }
 
 }  // namespace
-}  // namespace mq::controller
+}  // namespace mq::planner

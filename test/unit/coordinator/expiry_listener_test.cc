@@ -22,7 +22,7 @@ Effects expireOldRecord(StateMachine& machine, const LogRecord& record) {
 
 TEST_CASE("ExpiryListener: it hears of an expiry only once the records are committed") {
   std::vector<std::string> heard;
-  const ExpiryListener listener = [&](std::string_view, const controller::Changes& changes) {
+  const ExpiryListener listener = [&](std::string_view, const planner::Changes& changes) {
     heard.push_back(changes.at(0).subject);
   };
   Groups::Counters ofGroups;

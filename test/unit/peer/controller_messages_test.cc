@@ -55,7 +55,7 @@ TEST_CASE("controller messages: every request, answer and state survives the way
     REQUIRE(failed.errorCode() == failure.error);
     REQUIRE(failed.failure().message == failure.message);
 
-    controller::NodeStatus status = samples.nodeStatus();
+    quorum::NodeStatus status = samples.nodeStatus();
     auto told = survives<schema::NodeStatus>(status);
     REQUIRE(told.replica == status.replica);
     REQUIRE(told.cluster == status.cluster);
@@ -66,7 +66,7 @@ TEST_CASE("controller messages: every request, answer and state survives the way
     REQUIRE(told.controllers == status.controllers);
     REQUIRE(told.addresses == status.addresses);
 
-    controller::JoinRequest join = samples.joinRequest();
+    quorum::JoinRequest join = samples.joinRequest();
     auto joins = survives<schema::JoinRequest>(join);
     REQUIRE(joins.replica == join.replica);
     REQUIRE(joins.address == join.address);
@@ -74,6 +74,8 @@ TEST_CASE("controller messages: every request, answer and state survives the way
 }
 
 TEST_CASE("controller messages: what is optional, empty or false arrives as it was") {
+  using namespace elections;
+  using namespace planner;
   using namespace controller;
   CreateTopicsRequest create{
       .topics = {{.name = "t",
@@ -202,7 +204,7 @@ TEST_CASE("controller messages: changed bytes are a message, or an exception") {
       switch (i % 3) {
         case 0: decoded<schema::Request, controller::Request>(sent, words.size() * 2); break;
         case 1: (void)decoded<schema::Answer, Result<controller::Answered>>(sent, words.size() * 2); break;
-        default: decoded<schema::NodeStatus, controller::NodeStatus>(sent, words.size() * 2); break;
+        default: decoded<schema::NodeStatus, quorum::NodeStatus>(sent, words.size() * 2); break;
       }
       ++taken;
     } catch (const kj::Exception&) {

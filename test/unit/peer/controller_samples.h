@@ -1,8 +1,12 @@
 // Requests, answers and states with every field filled by chance: one of each kind in turn.
 // released_bytes_test.cc has their checksums, so no value may depend on the order in which arguments are evaluated.
 #pragma once
+#include "balance/requests.h"
 #include "base/random.h"
 #include "controller/requests.h"
+#include "elections/broker_reports.h"
+#include "planner/requests.h"
+#include "quorum/requests.h"
 
 namespace mq::peer {
 
@@ -14,6 +18,10 @@ class ControllerSamples {
   static constexpr size_t kResponses = std::variant_size_v<controller::Response>;
 
   controller::Request request(size_t kind) {
+    using namespace elections;
+    using namespace balance;
+    using namespace planner;
+    using namespace quorum;
     using namespace controller;
     switch (kind) {
       case 0:
@@ -155,17 +163,17 @@ class ControllerSamples {
       case 22: return RestoreRecordsRequest{id(), {{small(), Offset(number())}}};
       case 23: return EraseRecordsRequest{id()};
       case 24: {
-        const storage::KeptCopy copy{small(),
-                                     Offset(1),
-                                     Offset(number()),
-                                     Offset(3),
-                                     LeaderEpoch(4),
-                                     Offset(5),
-                                     Offset(6),
-                                     Offset(7),
-                                     flag(),
-                                     flag(),
-                                     {{ProducerId(number()), Offset(8)}}};
+        const KeptCopy copy{small(),
+                            Offset(1),
+                            Offset(number()),
+                            Offset(3),
+                            LeaderEpoch(4),
+                            Offset(5),
+                            Offset(6),
+                            Offset(7),
+                            flag(),
+                            flag(),
+                            {{ProducerId(number()), Offset(8)}}};
         return RestoreKeptTopicRequest{id(), text(), flag(), flag(), {{node(), number(), {copy}}}, flag()};
       }
       case 25: return EraseKeptTopicsRequest{some<TopicId>([&] { return id(); })};
@@ -195,6 +203,10 @@ class ControllerSamples {
   }
 
   controller::Response response(size_t kind) {
+    using namespace elections;
+    using namespace balance;
+    using namespace planner;
+    using namespace quorum;
     using namespace controller;
     switch (kind) {
       case 0:
@@ -256,8 +268,8 @@ class ControllerSamples {
     }
   }
 
-  controller::NodeStatus nodeStatus() {
-    controller::NodeStatus status{
+  quorum::NodeStatus nodeStatus() {
+    quorum::NodeStatus status{
         .replica = {node(), id()},
         .cluster = {},
         .isEmpty = flag(),
@@ -278,7 +290,7 @@ class ControllerSamples {
       status.members.members.push_back({.replica = {NodeId(i), id()}, .isVoter = flag()});
     return status;
   }
-  controller::JoinRequest joinRequest() { return {.replica = {node(), id()}, .address = address()}; }
+  quorum::JoinRequest joinRequest() { return {.replica = {node(), id()}, .address = address()}; }
 
   Failure failure() {
     const Error errors[] = {Error::notController, Error::unknownServerError, Error::invalidRequest};
@@ -299,15 +311,15 @@ class ControllerSamples {
     const uint64_t high = random_.next();
     return Uuid::random(high, random_.next());
   }
-  controller::ReplicaLog log() {
+  elections::ReplicaLog log() {
     return {idPartition(), LeaderEpoch(small()), LeaderEpoch(small()), Offset(1), Offset(2), Offset(3), Offset(4)};
   }
-  controller::Vitals vitals() {
-    return {static_cast<controller::Pace>(random_.below(4)),
+  elections::Vitals vitals() {
+    return {static_cast<elections::Pace>(random_.below(4)),
             text(),
             flag(),
-            storage::DiskShortage::exhausted,
-            {{controller::Pace::slow, storage::DiskShortage::severe, {idPartition()}}}};
+            DiskShortage::exhausted,
+            {{elections::Pace::slow, DiskShortage::severe, {idPartition()}}}};
   }
   std::string text() {
     std::string result(random_.below(20), '\0');

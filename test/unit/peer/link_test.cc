@@ -338,7 +338,7 @@ TEST_CASE("RaftLinks: what keeps a leader in office is not behind entries") {
 
 namespace {
 
-const controller::Request kDescribe = controller::DescribeQuorumRequest{};
+const controller::Request kDescribe = quorum::DescribeQuorumRequest{};
 
 }  // namespace
 
@@ -347,10 +347,10 @@ TEST_CASE("Link: asks the controller, and hears what it says") {
   std::vector<std::pair<NodeId, size_t>> asked;
   site.handlers.ask = [&](NodeId caller, controller::Request request) -> kj::Promise<Result<controller::Answered>> {
     asked.emplace_back(caller, request.index());
-    if (std::holds_alternative<controller::UnregisterBrokerRequest>(request))
+    if (std::holds_alternative<planner::UnregisterBrokerRequest>(request))
       return Result<controller::Answered>(Failure(Error::brokerIdNotRegistered, "there is no such broker"));
     return Result<controller::Answered>(
-        controller::Answered{.offset = 42, .response = controller::QuorumState{.leader = NodeId(1), .term = 7}});
+        controller::Answered{.offset = 42, .response = quorum::QuorumState{.leader = NodeId(1), .term = 7}});
   };
   site.run([&](Shard& shard) -> Co<void> {
     Link link(shard, site.calling, site.target(), {});
@@ -360,8 +360,8 @@ TEST_CASE("Link: asks the controller, and hears what it says") {
     auto answer = co_await link.ask(kDescribe, 1s);
     REQUIRE(answer);
     CHECK(answer->offset == 42);
-    CHECK(std::get<controller::QuorumState>(answer->response).term == 7);
-    auto refused = co_await link.ask(controller::UnregisterBrokerRequest{NodeId(9)}, 1s);
+    CHECK(std::get<quorum::QuorumState>(answer->response).term == 7);
+    auto refused = co_await link.ask(planner::UnregisterBrokerRequest{NodeId(9)}, 1s);
     CHECK(refused.errorCode() == Error::brokerIdNotRegistered);
     CHECK(refused.failure().message == "there is no such broker");
     CHECK(asked == std::vector<std::pair<NodeId, size_t>>{{NodeId(2), kDescribe.index()}, {NodeId(2), 12}});
@@ -380,12 +380,12 @@ TEST_CASE("Link: nobody registers, beats or alters in the name of another broker
     co_await site.until([&] { return link.isUp(); });
     for (int32_t id : {2, 3}) {
       Error expected = id == 2 ? Error::none : Error::invalidRequest;
-      controller::BrokerRegistration broker{.id = NodeId(id)};
+      elections::BrokerRegistration broker{.id = NodeId(id)};
       CHECK((co_await link.ask(broker, 1s)).errorCode() == expected);
-      CHECK((co_await link.ask(controller::BrokerHeartbeat{.id = NodeId(id)}, 1s)).errorCode() == expected);
-      CHECK((co_await link.ask(controller::AlterPartitionsRequest{.broker = NodeId(id)}, 1s)).errorCode() == expected);
+      CHECK((co_await link.ask(elections::BrokerHeartbeat{.id = NodeId(id)}, 1s)).errorCode() == expected);
+      CHECK((co_await link.ask(planner::AlterPartitionsRequest{.broker = NodeId(id)}, 1s)).errorCode() == expected);
       // A client of that broker may ask for it.
-      CHECK((co_await link.ask(controller::UnregisterBrokerRequest{.id = NodeId(id)}, 1s)).errorCode() == Error::none);
+      CHECK((co_await link.ask(planner::UnregisterBrokerRequest{.id = NodeId(id)}, 1s)).errorCode() == Error::none);
     }
     CHECK(asked == 5);
     CHECK(link.isUp());
@@ -465,7 +465,7 @@ TEST_CASE("Link: a question that no message holds is refused, and the link stays
   site.run([&](Shard& shard) -> Co<void> {
     Link link(shard, site.calling, site.target(), {.messageBytesMax = 100'000});
     co_await site.until([&] { return link.isUp(); });
-    controller::EnsureTopicsRequest ensure{.names = {std::string(200'000, 'x')}};
+    planner::EnsureTopicsRequest ensure{.names = {std::string(200'000, 'x')}};
     CHECK((co_await link.ask(ensure, 1s)).errorCode() == Error::invalidRequest);
     ensure.names = {std::string(90'000, 'x')};
     CHECK((co_await link.ask(ensure, 1s)).errorCode() == Error::none);
@@ -538,15 +538,15 @@ TEST_CASE("Link: what coordinators ask is answered, and whatever is lost on the 
 TEST_CASE("Link: a node without a cluster finds one by address alone, and asks to join it") {
   Site site;
   site.calling.cluster = {};
-  std::vector<controller::JoinRequest> joined;
+  std::vector<quorum::JoinRequest> joined;
   site.handlers.status = [&] {
-    return controller::NodeStatus{.replica = {NodeId(1), site.answering.directory},
-                                  .cluster = site.answering.cluster,
-                                  .leader = NodeId(3),
-                                  .term = 5,
-                                  .controllers = {{NodeId(3), addressOf(3)}}};
+    return quorum::NodeStatus{.replica = {NodeId(1), site.answering.directory},
+                              .cluster = site.answering.cluster,
+                              .leader = NodeId(3),
+                              .term = 5,
+                              .controllers = {{NodeId(3), addressOf(3)}}};
   };
-  site.handlers.join = [&](controller::JoinRequest request) { joined.push_back(std::move(request)); };
+  site.handlers.join = [&](quorum::JoinRequest request) { joined.push_back(std::move(request)); };
   site.run([&](Shard& shard) -> Co<void> {
     Link link(shard, site.calling, {.node = kNoNode, .address = addressOf(1), .channel = Channel::inquiry}, {});
     bool rejected = false;
@@ -558,10 +558,10 @@ TEST_CASE("Link: a node without a cluster finds one by address alone, and asks t
     CHECK(rejected);
     co_await site.until([&] { return link.isUp(); });
     CHECK(link.reached()->node == NodeId(1));
-    controller::NodeStatus status = co_await link.status(1s);
+    quorum::NodeStatus status = co_await link.status(1s);
     CHECK(status.leader == NodeId(3));
     CHECK(status.cluster == kCluster);
-    controller::JoinRequest join{.replica = {NodeId(2), site.calling.directory}, .address = addressOf(2)};
+    quorum::JoinRequest join{.replica = {NodeId(2), site.calling.directory}, .address = addressOf(2)};
     status = co_await link.join(join, 1s);
     CHECK(status.leader == NodeId(3));
     REQUIRE(joined.size() == 1);

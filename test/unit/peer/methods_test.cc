@@ -52,7 +52,7 @@ TEST_CASE("methods: parameters and results arrive in their fields") {
   // An older controller reads only the status.
   CHECK(resultsText(kPrepareHandOvers, ReadyHandOvers()).starts_with("(status = (error = 0"));
   const std::string partly = resultsText(
-      kPrepareHandOvers, ReadyHandOvers(std::in_place, 1, controller::HandOver{id, LeaderEpoch(1), NodeId(2)}));
+      kPrepareHandOvers, ReadyHandOvers(std::in_place, 1, elections::HandOver{id, LeaderEpoch(1), NodeId(2)}));
   CHECK((partly.starts_with("(status = (error = 7") && partly.contains("successor = 2")));
   CHECK(parametersText(kCallApi, {"r", "p", "h", "a", "b", true}) ==
         R"((route = "r", principal = "p", host = "h", arguments = "a", principalAlias = "b", isOnlooker = true))");
@@ -64,8 +64,8 @@ TEST_CASE("methods: parameters and results arrive in their fields") {
   CHECK(resultsText(kShareStates, coordinator::ShareStateResults(1)).starts_with("(results = [(error = 0"));
   CHECK(parametersText(kAppendLetters, {id, {'a'}}).ends_with(R"(batch = "a")))"));
   CHECK(parametersText(kInspectKept, {id.topic, true}).ends_with("spares = true)"));
-  const storage::KeptCopy copy{.partition = 3, .transactions = {{ProducerId(7), Offset(8)}}};
-  CHECK(resultsText(kInspectKept, controller::KeptReport{NodeId(1), 2, {copy}}).contains("(producer = 7, first = 8)"));
+  const KeptCopy copy{.partition = 3, .transactions = {{ProducerId(7), Offset(8)}}};
+  CHECK(resultsText(kInspectKept, planner::KeptReport{NodeId(1), 2, {copy}}).contains("(producer = 7, first = 8)"));
   CHECK(resultsText(kAppendLetters, {}) == "(status = (error = 0))");
 }
 

@@ -14,8 +14,8 @@
 
 #include "../storage/log_fixture.h"
 #include "controller/metadata_feed.h"
-#include "controller/planner.h"
 #include "metadata/record.h"
+#include "planner/planner.h"
 #include "replica/partitions.h"
 #include "sim_world.h"
 #include "storage/disks.h"
@@ -133,9 +133,9 @@ class ReplicaWorld {
     it.partitions = std::make_unique<Partitions>(shard, NodeId(id), *config, *it.logs, *it.feed, *it.metrics);
     it.partitions->connect(
         {.leaders = &it,
-         .propose = [this](controller::AlterPartitionsRequest request) { return propose(request); },
+         .propose = [this](planner::AlterPartitionsRequest request) { return propose(request); },
          .copy = [this, id](NodeId from, CopyRequest request) { return copy(id, from.value(), request); },
-         .withdraw = [this](controller::WithdrawReplicasRequest request) { return withdraw(request); }});
+         .withdraw = [this](planner::WithdrawReplicasRequest request) { return withdraw(request); }});
     registerBroker(id);
   }
   Co<void> stop(int id) {
@@ -221,11 +221,11 @@ class ReplicaWorld {
   Answers answers = Answers::take;
   int fetches = 0;                     // of all followers
   std::vector<std::string> proposals;  // "epoch 1: 1/4 2/5": partition epoch, node/broker epoch
-  controller::AlterPartitionsRequest lastProposal;
+  planner::AlterPartitionsRequest lastProposal;
 
-  kj::Promise<Result<controller::AlterPartitionsResponse>> propose(controller::AlterPartitionsRequest request) {
+  kj::Promise<Result<planner::AlterPartitionsResponse>> propose(planner::AlterPartitionsRequest request) {
     return shard.after(kLink).then(
-        [this, request = std::move(request)]() mutable -> kj::Promise<Result<controller::AlterPartitionsResponse>> {
+        [this, request = std::move(request)]() mutable -> kj::Promise<Result<planner::AlterPartitionsResponse>> {
           KJ_REQUIRE(request.partitions.size() == 1);
           const auto& asked = request.partitions[0];
           std::string text = fmt::format("epoch {}:", asked.partitionEpoch);
@@ -233,17 +233,17 @@ class ReplicaWorld {
           proposals.push_back(text);
           lastProposal = request;
           if (answers == Answers::wait) {
-            auto paf = kj::newPromiseAndFulfiller<Result<controller::AlterPartitionsResponse>>();
+            auto paf = kj::newPromiseAndFulfiller<Result<planner::AlterPartitionsResponse>>();
             waiting_ = kj::mv(paf.fulfiller);
             return kj::mv(paf.promise);
           }
           if (answers == Answers::lose) return lostLink();
           auto response = decide(answers == Answers::refuse);
           if (answers == Answers::takeAndLose) return lostLink();
-          return Result<controller::AlterPartitionsResponse>(response);
+          return Result<planner::AlterPartitionsResponse>(response);
         });
   }
-  controller::AlterPartitionsResponse decide(bool refuse) {
+  planner::AlterPartitionsResponse decide(bool refuse) {
     const auto& asked = lastProposal.partitions[0];
     Result<void> result;
     if (refuse || asked.partitionEpoch != state.partitionEpoch || asked.leaderEpoch != state.leaderEpoch) {
@@ -254,24 +254,24 @@ class ReplicaWorld {
       if (isr.size() > 1) state.eligibleLeaders.clear();
       setIsr(isr);
     }
-    controller::AlterPartitionsResponse response;
+    planner::AlterPartitionsResponse response;
     response.partitions.push_back({asked.id, result});
     return response;
   }
   Duration withdrawalTakes = kLink;
   bool hasAskedForRefill = false;
-  Co<Result<controller::AlterPartitionsResponse>> withdraw(controller::WithdrawReplicasRequest request) {
+  Co<Result<planner::AlterPartitionsResponse>> withdraw(planner::WithdrawReplicasRequest request) {
     hasAskedForRefill |= request.partitions.front().isDamaged;
     co_await shard.after(withdrawalTakes);
     if (answers == Answers::lose) co_return Error::requestTimedOut;
-    auto plan = controller::Planner({}).withdrawReplicas({*image_, shard.random()}, request);
+    auto plan = planner::Planner({}).withdrawReplicas({*image_, shard.random()}, request);
     commit(plan.records);
     state = *image_->partition(kPartition);
     if (answers == Answers::takeAndLose) co_return Error::requestTimedOut;
     co_return plan.response;
   }
   // To the one that waits.
-  void answer(bool refuse) { waiting_->fulfill(Result<controller::AlterPartitionsResponse>(decide(refuse))); }
+  void answer(bool refuse) { waiting_->fulfill(Result<planner::AlterPartitionsResponse>(decide(refuse))); }
 
   // --- clients
 
@@ -348,7 +348,7 @@ class ReplicaWorld {
   std::set<std::pair<int, int>> cuts_;
   metadata::ImageRef image_ = metadata::emptyImage();
   int64_t offset_ = 0;
-  kj::Own<kj::PromiseFulfiller<Result<controller::AlterPartitionsResponse>>> waiting_;
+  kj::Own<kj::PromiseFulfiller<Result<planner::AlterPartitionsResponse>>> waiting_;
 };
 
 inline kj::Promise<FollowResponse> TestSession::follow(FollowRequest request) {

@@ -105,12 +105,12 @@ TEST_CASE("A connection gets one push in each interval, and one more when its cl
 }
 
 TEST_CASE("An invalid subscription gets Kafka's error") {
-  CHECK(checkSubscription(
+  CHECK(config::checkSubscription(
       {{"interval.ms", "100"}, {"metrics", "*"}, {"match", "client_id = a=b, client_source_port=\\d+"}}));
-  CHECK(checkSubscription({{"interval.ms", "99"}}).errorCode() == Error::invalidRequest);
-  CHECK(checkSubscription({{"metric", "*"}}).errorCode() == Error::invalidRequest);
+  CHECK(config::checkSubscription({{"interval.ms", "99"}}).errorCode() == Error::invalidRequest);
+  CHECK(config::checkSubscription({{"metric", "*"}}).errorCode() == Error::invalidRequest);
   for (const char* match : {"client_id", "user=ann", "client_id=[", "client_id=.{999}"})
-    CHECK(checkSubscription({{"match", match}}).errorCode() == Error::invalidConfig);
+    CHECK(config::checkSubscription({{"match", match}}).errorCode() == Error::invalidConfig);
 }
 
 }  // namespace

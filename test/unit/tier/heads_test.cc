@@ -1,10 +1,10 @@
 // The controller's decisions about heads, applied to an image.
 #include <doctest/doctest.h>
 
-#include "controller/planner.h"
 #include "metadata/print.h"
+#include "planner/planner.h"
 
-namespace mq::controller {
+namespace mq::planner {
 namespace {
 
 struct TieredCluster {
@@ -113,4 +113,4 @@ TEST_CASE("tier heads: a restored topic begins above its epochs and producer ids
 }
 
 }  // namespace
-}  // namespace mq::controller
+}  // namespace mq::planner
