@@ -1,12 +1,10 @@
 // The modules "controller" and "metadata": this node's replica of the metadata log, and its connections to peers.
 #include "broker/module.h"
 #include "broker/options.h"
-#include "controller/minimum_level.h"
 #include "elections/elections.h"
 #include "elections/leaderless.h"
 #include "elections/outage.h"
 #include "security/tls_ports.h"
-#include "storage/identity_file.h"
 
 namespace mq::broker {
 namespace {
@@ -88,11 +86,7 @@ void showCluster(const controller::Controller& replica, metrics::ShardMetrics& s
 class MetadataModule final : public Module {
  public:
   explicit MetadataModule(NodeParts& node) : Module(node) {
-    if (!node.isClustered()) return;
-    reservePort();
-    if (auto low = controller::findLowLevel(
-            node.first, controllerOptions(node.options.config, node.options.dataDirectory, {}, false)))
-      node.awaitCluster = [this, low = std::move(*low)] { return awaitLevel(low); };
+    if (node.isClustered()) socket_ = node.first.network().reserve(node.settings.peerListen.front().address);
   }
 
   Co<void> build() override {
@@ -145,18 +139,6 @@ class MetadataModule final : public Module {
   }
 
  private:
-  void reservePort() { socket_ = node_.first.network().reserve(node_.settings.peerListen.front().address); }
-
-  Co<void> awaitLevel(controller::LowLevelNode low) {
-    {
-      const auto lock = storage::IdentityFile(node_.first.files(), node_.options.dataDirectory).lockDirectory();
-      Neighbours neighbours(node_.first, identity({}));
-      neighbours.serveStatus(kj::mv(socket_), low);
-      co_await controller::awaitMinimumLevel(node_.first, neighbours, low);
-    }
-    reservePort();
-  }
-
   peer::Identity identity(const Uuid& cluster) {
     peer::Identity self{.node = node_.id,
                         .incarnation = node_.incarnation,

@@ -59,19 +59,6 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
 }
 
-void Neighbours::serveStatus(kj::Own<Listener> socket, controller::LowLevelNode& node) {
-  self_.cluster = node.status.cluster;
-  self_.directory = node.status.replica.directory;
-  peer::Handlers handlers;
-  handlers.greeted = [this, &node](const peer::Identity& caller, const std::string& host) {
-    if (host != caller.address.host) noteOrigin(caller.node, host);
-    node.greeted(caller.node, caller.address);
-  };
-  handlers.raft = [](const raft::Message&) {};
-  handlers.status = [&node] { return node.statusWithAddresses(); };
-  server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
-}
-
 kj::Promise<std::vector<elections::HandOver>> Neighbours::prepareHandOvers(
     NodeId leader, const std::vector<elections::HandOver>& handOvers) {
   if (leader == self_.node)
@@ -223,11 +210,6 @@ std::optional<Instant> Neighbours::lostAt(NodeId node) const {
 bool Neighbours::hasReplacedUs(NodeId node) const {
   const peer::Link* link = links_.control(node);
   return link != nullptr && link->reached() && link->isIdInUse();
-}
-
-bool Neighbours::isTooOld(NodeId node) const {
-  const peer::Link* link = links_.control(node);
-  return link != nullptr && link->isTooOld();
 }
 
 // Between two brokers without an open link, replication is the first to notice a death. The link then checks it.

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "controller/controller.h"
-#include "controller/minimum_level.h"
 #include "coordinator/remote.h"
 #include "peer/raft_links.h"
 #include "peer/replication_links.h"
@@ -26,8 +25,6 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   // Once the controller is there; it outlives this->stop(). Whose log this is becomes known with it. `handlers` has
   // those of the other modules.
   void serve(kj::Own<Listener> socket, controller::Controller& controller, peer::Handlers handlers);
-  // In place of that, for a node that waits outside the quorum. `node` outlives this object.
-  void serveStatus(kj::Own<Listener> socket, controller::LowLevelNode& node);
   using PrepareHandOvers =
       std::function<kj::Promise<std::vector<elections::HandOver>>(const std::vector<elections::HandOver>&)>;
   void setOwnLeaders(PrepareHandOvers prepare) { prepareHere_ = std::move(prepare); }  // of a node that is a broker
@@ -55,7 +52,6 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   std::optional<Instant> refusedAt(NodeId node) const override;
   std::optional<Instant> lostAt(NodeId node) const override;
   bool hasReplacedUs(NodeId node) const override;
-  bool isTooOld(NodeId node) const override;
 
   kj::Promise<Result<void>> writeMarker(NodeId node, coordinator::MarkerRequest request, Duration limit) override;
   kj::Promise<Result<void>> mayEnter(NodeId node, coordinator::EntryRequest request, Duration limit) override;

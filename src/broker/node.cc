@@ -38,15 +38,10 @@ class Node::Impl {
       names_.emplace_back(row.name);
       modules_.all.push_back(row.make(node_));
     }
-    if (!node_.awaitCluster) makeDisks();
+    makeDisks();
   }
 
   Co<Serving> start(std::function<void(RecoveryProgress)> progress) {
-    if (node_.awaitCluster) {
-      node_.phase = Phase::joining;
-      co_await node_.awaitCluster();
-      makeDisks();
-    }
     if (!node_.disks->isOpen()) co_await node_.disks->open();
     storage::LogDirectory& directory = node_.directory();
     Serving serving;
@@ -96,7 +91,6 @@ class Node::Impl {
     node_.options.plugins->stop();
     co_await inReverse(&Module::drain);
     co_await inReverse(&Module::close);
-    if (!node_.disks) co_return true;
     co_await node_.disks->close();
     const bool recovered = node_.hasServed || !node_.disks->isOpen() || node_.disks->wasClean();
     co_return recovered && !node_.disks->offlineReason();

@@ -120,8 +120,7 @@ struct NodeParts {
   RecoveryProgress recovered;
   std::function<void(RecoveryProgress)> onProgress;
 
-  std::function<Co<void>()> awaitCluster;  // if a module's constructor sets it, the disks are opened only after it
-  std::unique_ptr<storage::Disks> disks;   // open before build(); null during awaitCluster
+  std::unique_ptr<storage::Disks> disks;  // open before build()
   storage::LogDirectory& directory() const { return disks->home(); }
   std::vector<ShardBase*> shards;
 

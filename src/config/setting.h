@@ -108,6 +108,7 @@ struct Setting {
   std::string_view off = {};  // the value that turns this limit off, for links and restores
   bool transient = false;     // an operation sets it while it runs; never copied, exported, pruned or restored
   bool ofController = false;  // only the active controller's value applies, so it cannot be set for one broker
+  bool own = false;           // of a topic setting: Kafka refuses it, so its tools must not copy or drop it
   bool unused = false;        // accepted because Kafka has it, but without effect; `doc` says so
   bool secret = false;        // its value is shown to nobody
   bool hidden = false;        // accepted, but listed nowhere (for tests)

@@ -20,6 +20,7 @@ constexpr Setting kDurability[] = {
      .field = &kField<&T::durability>,
      .change = kLive,
      .copied = Copied::no,
+     .own = true,
      .doc = "When a write is acknowledged. fsync: after the leader (acks=1) or every in-sync replica (acks=all) has "
             "synced it to disk; concurrent writes share one sync. page-cache: as in Kafka, once the operating system "
             "has the data, so a power loss or kernel crash can lose acknowledged records on that machine."},
@@ -111,6 +112,7 @@ constexpr Setting kReplicas[] = {
      .field = &kField<&T::balanceMode>,
      .change = kLive,
      .copied = Copied::no,
+     .own = true,
      .doc =
          "Which replicas the controller moves by itself. repair: only those of brokers and disks that stay down. on: "
          "it also relieves full disks, restores the spread over racks, and fills new brokers. off: none, and it "
@@ -237,6 +239,7 @@ constexpr Setting kCleanup[] = {
      .max = 4096,
      .change = kLive,
      .deletes = Deletes::byRetention,
+     .own = true,
      .doc = "Retention policy of a plugin, as NAME or NAME:ARGUMENT. It can delete records earlier or keep them longer "
             "than retention.ms and retention.bytes. consumed:GROUP,GROUP deletes what all these groups have consumed. "
             "While the policy is missing or fails, retention deletes nothing. Empty: no policy."},
@@ -313,6 +316,7 @@ constexpr Setting kRemote[] = {
      .field = &kField<&T::remoteRecall>,
      .change = kLive,
      .transient = true,
+     .own = true,
      .doc = "Stops the uploads of a tiered topic, copies its records back to every replica, and then deletes them from "
             "the store. mq tier recall sets it."},
     {.name = "remote.copy.lag.ms",
@@ -476,5 +480,14 @@ std::string_view nameOf(BalanceMode mode) { return Names<BalanceMode>::names[sta
 std::string_view nameOf(Durability durability) { return Names<Durability>::names[static_cast<size_t>(durability)]; }
 std::string_view nameOf(CompressionType type) { return Names<CompressionType>::names[static_cast<size_t>(type)]; }
 std::string_view nameOf(TimestampType type) { return Names<TimestampType>::names[static_cast<size_t>(type)]; }
+
+bool isOwnTopicSetting(std::string_view name) {
+  const Setting* row = find(topicTable(), name);
+  return row != nullptr && row->own;
+}
+
+bool isOwnTopicValue(std::string_view name, std::string_view value) {
+  return isOwnTopicSetting(name) || (name == "compression.type" && value == "auto");
+}
 
 }  // namespace mq::config

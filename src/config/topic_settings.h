@@ -100,6 +100,9 @@ inline size_t inSyncNeeded(const TopicSettings& settings, size_t replicas) {
 }
 
 Table topicTable();
+// The topic settings, and the values of them, that mq has and Kafka refuses.
+bool isOwnTopicSetting(std::string_view name);
+bool isOwnTopicValue(std::string_view name, std::string_view value);
 // The topic setting whose default this broker setting is, in any of its units; null if there is none.
 const Setting* topicRowOf(std::string_view brokerSetting);
 // Whether both have the same value of every setting that can delete records.

@@ -6,7 +6,7 @@
 
 #include <kj/debug.h>
 
-#include "controller/minimum_level.h"
+#include "controller/lowered_level.h"
 #include "controller/request_router.h"
 #include "controller/stale_leaders.h"
 #include "elections/safety_settings.h"
@@ -35,7 +35,6 @@ constexpr Duration kHoldStep = 2ms;  // of a Metadata response
 constexpr Duration kJoinEvery = 1s;
 constexpr Duration kJoinWithin = 1s;
 constexpr Duration kAnswerWithin = 1s;  // before a stop
-constexpr Duration kWarnOfLevelEvery = 5s;
 
 }  // namespace
 
@@ -439,11 +438,6 @@ class Controller::Impl final : public quorum::StateMachine {
   Co<void> catchUp() {
     while (!local_.isSuperseded()) {
       auto answer = co_await router_.ask(quorum::DescribeQuorumRequest(), 5s * shard_.timeoutFactor());
-      // This node is new, or a node of an older release has won the election after awaitMinimumLevel().
-      if (answer && warnIfLevelIsLow()) {
-        co_await shard_.after(kJoinEvery / 5);
-        continue;
-      }
       if (answer && lacksOwnSettings()) {
         // On a full disk the node starts all the same; keepSettingsRecorded() tries again.
         std::ignore = co_await router_.ask(local_.ownSettings(), 5s);
@@ -452,16 +446,6 @@ class Controller::Impl final : public quorum::StateMachine {
       shard_.log().warning("quorum-awaited", "node {} waits for a controller: {}", options_.node,
                            answer.failure().message);
     }
-  }
-
-  // A controller of 0.9.0 can also lower the level while this node runs.
-  bool warnIfLevelIsLow() {
-    if (!peers_ || local_.image()->clusterId().isZero() || !isBelowMinimumLevel(*local_.image())) return false;
-    if (shard_.now() >= warnOfLevelAt_) {
-      warnOfLowLevel(shard_.log(), options_.node);
-      warnOfLevelAt_ = shard_.now() + kWarnOfLevelEvery;
-    }
-    return true;
   }
 
   // A node without peers records nothing, unless it once had some.
@@ -473,7 +457,6 @@ class Controller::Impl final : public quorum::StateMachine {
 
   Co<void> keepSettingsRecorded() {
     while (!local_.isStopping() && !local_.hasFailed()) {
-      warnIfLevelIsLow();
       if (lacksOwnSettings()) std::ignore = co_await router_.ask(local_.ownSettings(), 5s);
       co_await nextTick(shard_, kJoinEvery);
     }
@@ -573,7 +556,6 @@ class Controller::Impl final : public quorum::StateMachine {
   int64_t loweredAt_ = 0;     // the entry that last lowered cluster.version
   NodeId contact_ = kNoNode;  // a node of the quorum that the settings may not list
   StaleLeaders staleLeaders_;
-  Instant warnOfLevelAt_;
   bool isStarted_ = false;
   LocalReplica local_;
   ActiveController active_;

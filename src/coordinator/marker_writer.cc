@@ -38,6 +38,7 @@ kj::Promise<Result<void>> writeMarker(Shard& shard, const CoordinatorShard& ther
   const auto& [id, marker, strict, leaderEpoch] = request;
   replica::Partition* partition = there.partitions->find(id);
   if (partition == nullptr) return Result<void>(there.partitions->whyMissing(id));
+  // WriteTxnMarkers names no epoch.
   if (leaderEpoch != kNoLeaderEpoch && leaderEpoch < partition->leaderEpoch())
     return Result<void>(Error::fencedLeaderEpoch);
   if (partition->asLink().skipsMarkerOf(marker.producer.id)) return Result<void>();

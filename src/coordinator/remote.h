@@ -18,7 +18,7 @@ struct MarkerRequest {
   TopicIdPartition partition;
   TransactionMarker marker;
   bool strict = false;  // as Log::mayEnd
-  // Of the partition; -1 from 0.8.0. After a change of the leader, the coordinator sends the marker to another
+  // Of the partition. After a change of the leader, the coordinator sends the marker to another
   // node. So a request of an earlier epoch may be left over on an abandoned connection, and end the next transaction.
   LeaderEpoch leaderEpoch = kNoLeaderEpoch;
 };

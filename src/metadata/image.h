@@ -118,7 +118,7 @@ inline constexpr Feature kFeatures[] = {
     {"transaction.version", 2},  // 2: an epoch for each transaction (KIP-890)
 };
 
-// Why a broker was fenced. The values are stored; a controller of 0.9.0 always leaves `other`.
+// Why a broker was fenced. The values are stored; 0.9.0 has always stored `other`.
 enum class Fencing : int8_t { other = 0, processEnded = 1, noHeartbeat = 2 };
 
 struct Broker {

@@ -252,7 +252,7 @@ struct BrokerRegistration {
   away @9 :List(TopicIdPartition);
   hasSeveralDisks @10 :Bool;
   isCordoned @11 :Bool;
-  isOlderRelease @12 :Bool = true;  # always false; only 0.8.0 and 0.9.0 read it
+  obsolete12 @12 :Bool;
   retention @13 :Retention;  # optional
   struct Retention {
     ms @0 :Int64;
@@ -287,7 +287,7 @@ struct BrokerHeartbeat {
   logs @6 :List(ReplicaLog);
   vitals @7 :Vitals;
   prepared @8 :List(HandOver);  # may be unset
-  isOlderRelease @9 :Bool = true;  # always false; only 0.8.0 and 0.9.0 read it
+  obsolete9 @9 :Bool;
   struct Hot {
     id @0 :TopicIdPartition;
     bytesPerSecond @1 :Int64;

@@ -106,11 +106,6 @@ void members(Fields& field, ProducerIdBlock& block) {
 // --- brokers
 
 MQ_MEMBERS(metadata::Listener, name, host, port, securityProtocol)
-// The field is true by default, and a controller of 0.9.0 then lowers cluster.version.
-static void denyOlderRelease(Fields& field) {
-  bool isOlderRelease = false;
-  field("isOlderRelease", isOlderRelease);
-}
 void members(Fields& field, metadata::FileRetention& file) {
   field("ms", file.limits.ms, {.min = -1});
   field("bytes", file.limits.bytes);
@@ -122,7 +117,7 @@ void members(Fields& field, BrokerRegistration& broker) {
   if (field.isPresent("stoppedIncarnation", !broker.stoppedIncarnation.isZero()))
     field("stoppedIncarnation", broker.stoppedIncarnation);
   MQ_FIELDS(broker, away, hasSeveralDisks, isCordoned, retention);
-  denyOlderRelease(field);
+  field.skip("obsolete12");
 }
 MQ_MEMBERS(UnregisterBrokerRequest, id)
 
@@ -158,7 +153,7 @@ void members(Fields& field, BrokerHeartbeat& beat) {
   MQ_FIELDS(beat, vitals, logs);
   field("hottest", beat.load.hottest);
   field("prepared", beat.prepared);
-  denyOlderRelease(field);
+  field.skip("obsolete9");
 }
 MQ_MEMBERS(BrokerState, isFenced, mayStop, isStalled)
 

@@ -22,8 +22,7 @@ Co<Dialed> dialAddress(Shard& shard, const Identity& self, std::string host, Add
   const NodeId wanted = hello.wanted;
   Greeting welcome = co_await greet(*stream, std::move(hello));
   if (auto wrong = mismatch(self, wanted, welcome.identity))
-    throw withCause(kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(wrong->c_str())),
-                    isTooOld(welcome.identity) ? Cause::peerTooOld : Cause::other);
+    throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(wrong->c_str()));
   co_return Dialed{kj::mv(stream), std::move(welcome), std::move(address)};
 }
 

@@ -9,22 +9,17 @@ namespace {
 
 bool differ(const std::optional<Uuid>& a, const std::optional<Uuid>& b) { return a && b && *a != *b; }
 
-// A leader of an earlier release commits beside an eligible replica.
-constexpr const char* kOldestPeer = "0.8.0";
+constexpr const char* kOldestPeer = "0.10.0";
 
 std::optional<std::string> whyTooOld(const Identity& peer) {
-  if (!isTooOld(peer)) return std::nullopt;
+  if (peer.version.empty() || strverscmp(peer.version.c_str(), kOldestPeer) >= 0) return std::nullopt;
   return fmt::format(
-      "node {} runs release {}, and the oldest supported peer is {}. Upgrade all nodes to 0.9.0 first, or stop "
+      "node {0} runs release {1}, and the oldest supported peer is {2}. Upgrade all nodes to {2} first, or stop "
       "them all for this upgrade; see: mq help upgrading",
       peer.node, peer.version, kOldestPeer);
 }
 
 }  // namespace
-
-bool isTooOld(const Identity& peer) {
-  return !peer.version.empty() && strverscmp(peer.version.c_str(), kOldestPeer) < 0;
-}
 
 std::optional<std::string> refusalOf(const Identity& self, const Greeting& greeting) {
   const Identity& caller = greeting.identity;

@@ -59,7 +59,6 @@ struct Greeting {  // what a caller says first; in an answer only identity and s
   uint32_t shards = 1;      // of the node that speaks
 };
 
-bool isTooOld(const Identity& peer);
 // Why `self` takes no connection that begins like this, as a sentence for the caller's log; nullopt: it does.
 std::optional<std::string> refusalOf(const Identity& self, const Greeting& greeting);
 // Why `self` does not stay with whom it has reached when it looked for `wanted`.

@@ -387,7 +387,6 @@ void Link::post(const raft::Message& message) { impl_->post(message); }
 size_t Link::postedBytes() const { return impl_->postedBytes(); }
 bool Link::wasRefused() const { return impl_->wasRefused(); }
 bool Link::isIdInUse() const { return impl_->whyNotConnected() == Cause::nodeIdInUse; }
-bool Link::isTooOld() const { return impl_->whyNotConnected() == Cause::peerTooOld; }
 void Link::onChange(std::function<void()> call) { impl_->onChange(std::move(call)); }
 kj::Promise<Duration> Link::ping(Duration limit) { return impl_->ping(limit); }
 kj::Promise<quorum::NodeStatus> Link::status(Duration limit) { return impl_->status(limit); }

@@ -78,7 +78,6 @@ class Link {
   // that is gone refuses nothing, so a process may be dead without this.
   bool wasRefused() const;
   bool isIdInUse() const;  // the last attempt failed because another process is connected there under this node's id
-  bool isTooOld() const;   // or because that node runs a release that this one refuses
   // Called when it comes up, goes away, or becomes refused. Must not destroy the link.
   void onChange(std::function<void()> call);
 

@@ -39,8 +39,8 @@ struct FollowRequest {
   bytesMax @2 :UInt32;
   atMostUs @3 :UInt64;
   idleAtMostUs @4 :UInt64;
-  knowsRotation @5 :Bool;  # always true; only 0.8.0 and 0.9.0 read it
-  isRotated @6 :Bool;
+  obsolete5 @5 :Bool;
+  isRotated @6 :Bool;  # always true; a leader of 0.10.0 sends nothing without it
 }
 
 struct DurableReport {
@@ -70,12 +70,12 @@ struct Followed {
   # Instead of bytes, which holds less than 512 MiB: the first wideLength bytes of this list.
   wideBytes @11 :List(UInt64);
   wideLength @12 :UInt32;
-  # Of storage::CompactionLimit. 0.8.0 sends neither, which sets no limit.
+  # Of storage::CompactionLimit.
   compactedEnd @13 :Int64 = 0x7fffffffffffffff;
   tombstonesFrom @14 :Int64 = 0x7fffffffffffffff;
   longKeptFirst @15 :Int64;
   longKeptEnd @16 :Int64;
-  segmentBase @17 :Int64 = -1;  # 0.8.0 and 0.9.0 do not send it
+  segmentBase @17 :Int64 = -1;
   hiddenEnd @18 :Int64;
   hiddenVersion @19 :Int64;
   unreportedEnd @20 :Int64;  # only 0.10.0 uses it
@@ -83,7 +83,7 @@ struct Followed {
 
 struct FollowResponse {
   partitions @0 :List(Followed);
-  isRotated @1 :Bool;
+  isRotated @1 :Bool;  # always true; a follower of 0.10.0 reads it
 }
 
 # Of Services.copy.

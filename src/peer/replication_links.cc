@@ -123,7 +123,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
       } else if (method == ReplicationMethod::follow && answered) {
         const auto results = result.getResults().getContent().getAs<schema::Replication::FollowResults>();
         const auto response = results.getResponse();
-        answered->fulfill({.partitions = read(response), .buffer = memory, .isRotated = response.getIsRotated()});
+        answered->fulfill({.partitions = read(response), .buffer = memory});
       }
     }
 

@@ -57,8 +57,7 @@ void write(schema::FollowRequest::Builder into, const replica::FollowRequest& re
   auto dropped = into.initDropped(checkedSize(request.dropped));
   for (unsigned i = 0; i < dropped.size(); ++i) writeId(dropped[i], request.dropped[i]);
   into.setBytesMax(request.bytesMax);
-  into.setKnowsRotation(true);
-  into.setIsRotated(request.isRotated);
+  into.setIsRotated(true);
   into.setIdleAtMostUs(static_cast<uint64_t>(std::max<int64_t>(0, request.idleAtMost / 1us)));
   into.setAtMostUs(static_cast<uint64_t>(std::max<int64_t>(0, request.atMost / 1us)));
 }
@@ -80,7 +79,6 @@ replica::FollowRequest read(schema::FollowRequest::Reader request) {
   }
   result.dropped.reserve(checkedSize(request.getDropped()));
   for (auto dropped : request.getDropped()) result.dropped.push_back(readId(dropped));
-  result.isRotated = request.getIsRotated();
   result.bytesMax = std::min(request.getBytesMax(), kFollowBytesMax);
   result.idleAtMost = std::chrono::microseconds(std::min<uint64_t>(request.getIdleAtMostUs(), kFollowMax / 1us));
   result.atMost = std::chrono::microseconds(std::min<uint64_t>(request.getAtMostUs(), kFollowMax / 1us));

@@ -99,7 +99,7 @@ class Conversation {
                          .getContent()
                          .initAs<schema::Replication::FollowResults>()
                          .initResponse();
-      results.setIsRotated(response.isRotated);
+      results.setIsRotated(true);
       auto partitions = results.initPartitions(static_cast<unsigned>(response.partitions.size()));
       for (unsigned i = 0; i < partitions.size(); ++i) {
         replica::Followed& one = response.partitions[i];

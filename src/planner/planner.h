@@ -57,7 +57,7 @@ using Loads = std::map<NodeId, elections::BrokerLoad>;
 
 struct FenceReason {
   metadata::Fencing kind;
-  std::string text;  // for people; brokers of 0.9.0 derive the kind from it
+  std::string text;  // for people
 };
 using FenceReasons = std::map<NodeId, FenceReason>;
 

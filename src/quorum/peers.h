@@ -32,8 +32,6 @@ class Peers {
   virtual std::optional<Instant> refusedAt(NodeId node) const = 0;
   // The node has accepted this process earlier, and now refuses it because another one is connected under its id.
   virtual bool hasReplacedUs(NodeId) const { return false; }
-  // The last attempt to connect has found a release that this one refuses.
-  virtual bool isTooOld(NodeId) const { return false; }
 };
 
 }  // namespace mq::quorum

@@ -129,9 +129,10 @@ std::unique_ptr<RaftLog> RaftLog::open(FileSystem& files, Logger& logger, RaftLo
   }
   if (!hasState && log->options_.mustExist)
     damaged("the metadata log {} is missing or empty, but this data directory holds partitions", directory);
-  if (hasState) log->recover(entries);
-  if (log->options_.isReadOnly) return hasState ? std::move(log) : nullptr;
-  if (!hasState) log->make();
+  if (hasState)
+    log->recover(entries);
+  else
+    log->make();
   // The log holds the keys of users. The directory's mode protects them, and the files' modes protect copies.
   for (const DirectoryEntry& entry : entries) files.makePrivate(log->pathOf(entry.name));
   if (!files.makePrivate(directory))
@@ -200,7 +201,6 @@ void RaftLog::recover(const std::vector<DirectoryEntry>& entries) {
     terms_.erase(terms_.begin());
     if (++frames_.front().first == frames_.front().end) frames_.pop_front();
   }
-  if (options_.isReadOnly) return;
   for (auto number : numbers)
     if (number < segments_.front().number) files_.remove(pathOf(segmentName(number)));
   for (auto& entry : entries)

@@ -42,7 +42,6 @@ struct RaftLogOptions {
   bool mustExist = false;           // an empty or missing directory is refused, not made into a new log
   uint64_t segmentBytes = 4_MiB;    // an active segment of this size is sealed at the next append
   uint64_t reserveBytes = 256_KiB;  // zeros set aside behind the last frame, when there is space
-  bool isReadOnly = false;          // load() makes and repairs nothing, and returns null if there is no log
   // Moves a damaged directory away, so that load() makes a new log. Null: load() refuses it.
   std::function<void(const std::string& damage)> setAside = nullptr;
 };

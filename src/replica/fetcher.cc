@@ -250,7 +250,6 @@ Co<void> Fetcher::serveLine(Line& line) {
     if (!line.durable.empty()) reportLater(line);
     FollowResponse response = co_await asked;  // the session ends when the leader is silent
     line.isAsking = false;
-    if (std::exchange(leaderMap_.isRotated, response.isRotated) != response.isRotated) co_return;
     size_t bytes = 0;
     for (const Followed& news : response.partitions) bytes += news.bytes.size();
     // The other partitions do not wait for a slow disk. A partition is named again when its append has ended.
@@ -274,7 +273,6 @@ bool Fetcher::awaitsSync(const Line& line) const {
 
 FollowRequest Fetcher::requestOf(Line& line) {
   FollowRequest request{.places = {}, .dropped = {}, .bytesMax = options_.bytesMax, .atMost = options_.waitMax};
-  request.isRotated = leaderMap_.isRotated;
   const auto catchesUp = [this](const TopicIdPartition& id) {
     const Partition* partition = find_(id);
     return partition != nullptr && !partition->mayBeAwaited(partition->self()) && !catchUp_.losesGround(id);

@@ -92,7 +92,7 @@ class Fetcher {
   uint64_t lastFollow_ = 0;
   std::deque<TopicIdPartition> throttled_;  // to be named, one after the other
   CatchUp catchUp_;
-  ShardMap leaderMap_;                                                       // a guess until the leader has answered
+  ShardMap leaderMap_;
   Lines lines_;                                                              // none: no connection
   const std::shared_ptr<Fetcher*> self_ = std::make_shared<Fetcher*>(this);  // a copy may outlive this object
   Tasks tasks_;

@@ -47,7 +47,6 @@ struct FollowRequest {
   uint32_t bytesMax = 0;                  // of the answer; one batch may be more
   Duration atMost{0};                     // to wait for news
   Duration idleAtMost{0};                 // to go on waiting while the answer would be empty
-  bool isRotated = true;                  // the follower's guess of the leader's ShardMap
   bool catchesUp = false;  // not sent: it names a replica that can wait, so the others must not wait long for it
 };
 
@@ -82,8 +81,8 @@ struct Followed {
   MutableBytes bytes;                  // the follower's side: the same bytes, in the answer's buffer
   storage::ColdRange cold;             // never sent: what the leader has to load first
   Offset compactedEverywhere{0};       // the leader's storage::Log::compactedEverywhere()
-  storage::CompactionLimit compacted;  // its compactionDone(); a leader of 0.8.0 sets no limit
-  Offset segmentBase{-1};              // of the leader's segment that has the bytes, or its end; -1: 0.9.0 or 0.8.0
+  storage::CompactionLimit compacted;  // its compactionDone()
+  Offset segmentBase{-1};              // of the leader's segment that has the bytes, or its end
   Offset hiddenEnd{0};                 // the leader's HiddenRecords::committedEnd()
   int64_t hiddenVersion = 0;
 };
@@ -91,7 +90,6 @@ struct Followed {
 struct FollowResponse {
   std::vector<Followed> partitions;
   std::shared_ptr<void> buffer;  // the follower's side: what `bytes` lie in
-  bool isRotated = true;         // of the leader's ShardMap. If the guess was wrong, the follower opens new sessions.
 };
 
 // Any replica may ask any other for committed batches, to mend its own with. The answer: whole batches with good

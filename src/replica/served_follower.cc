@@ -241,7 +241,6 @@ Co<FollowResponse> ServedFollower::serve(FollowRequest request) {
       isUrgent_ = false;
       if (left <= Duration::zero()) end("this process of the node is not registered in the metadata");
     } else {
-      if (!request.isRotated) co_return FollowResponse();
       FollowResponse response = look(bytesMax);
       isIdle_ = idleExtra > 0s && due_.empty();
       if (isIdle_) left += idleExtra;

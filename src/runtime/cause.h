@@ -19,7 +19,6 @@ enum class Cause : uint8_t {
   connectionRefused,  // the host is there, and nobody listens
   foreignDirectory,   // a new log has found the directory of another topic under its name
   nodeIdInUse,        // a peer has a connection from another process with this node's id
-  peerTooOld,         // it runs a release that this one refuses
 };
 
 kj::Exception withCause(kj::Exception exception, Cause cause);

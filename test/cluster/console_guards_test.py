@@ -114,16 +114,15 @@ def test_an_unclean_election_spares_a_partition_that_fails_during_its_question()
         assert agree(cluster[1], "mq leader elect --all --unclean") == 0
 
 
-def test_the_end_of_a_login_takes_its_filters_and_an_earlier_password_along(browser):
+def test_the_end_of_a_login_takes_its_filters_along(browser):
     with cluster_with_users(1, "clerk") as cluster, open_console(browser, cluster[1]) as console:
         console.go()
-        console.page.evaluate("sessionStorage.setItem('mq.login', 'Basic YTpi')")  # as the console of 0.9.0 leaves it
         console.go("topics", filter="layoffs")
         console.log_in("clerk", password_of("clerk"))
         expect(console.page.get_by_role("searchbox")).to_have_value("layoffs")
         cluster[1].api.delete("/users/clerk")
         expect(console.main.locator("h1")).to_have_text("Log in")
-        assert (console.page.url.partition("#")[2], "Basic" in console.page.evaluate("JSON.stringify(sessionStorage)")) == ("/topics", False)
+        assert console.page.url.partition("#")[2] == "/topics"
 
 
 def test_a_kafka_client_with_the_name_of_the_console_is_no_onlooker():

@@ -54,9 +54,9 @@ def test_keyed_text():
         records, said = node.produce("k:1\nbare\nk:3\nagain\n", "-K:", "-q")
         assert [key for key, _ in pairs(records)] == ["k", None, "k", None] and "2 lines" in said and "first: line 2" in said, said
 
-        for encoding in "utf-16", "utf-16-le", "utf-16-be", "utf-32":
+        for encoding in "utf-16-le", "utf-16-be", "utf-32-le":
             for flags in ["-K:"], ["-J"], ["-f", r"%k:%v\n"]:
-                records, said = node.produce("key:1\r\n".encode(encoding), *flags, code=1)
+                records, said = node.produce(f"{BOM}key:1\r\n".encode(encoding), *flags, code=1)
                 assert not records and f"iconv -f {encoding[:6].upper()}" in said, said
         (sh.home / "good").write_text("k:1\n")
         (sh.home / "wide").write_text("k:1\n", encoding="utf-16")
@@ -66,7 +66,7 @@ def test_keyed_text():
 
 def test_plain_lines_keep_every_byte_and_get_one_warning():
     with Topics() as node:
-        for data, cause in (f"{BOM}a\r\nb\r\n".encode(), "BOM"), (b"a\r\nb\r\n", "CRLF"), ("ab\r\nc\r\n".encode("utf-16-be"), "UTF-16"):
+        for data, cause in (f"{BOM}a\r\nb\r\n".encode(), "BOM"), (b"a\r\nb\r\n", "CRLF"), (f"{BOM}ab\r\nc\r\n".encode("utf-16-be"), "UTF-16"):
             said = node.produce(data, "-q")[1]
             assert said.count("\n") == 1 and cause in said, said
             assert node.mq("consume", f"t{node.count}", "-e", text=False).stdout == data

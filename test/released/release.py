@@ -38,11 +38,6 @@ def running(directory, count):
             node.kill()
 
 
-def files_of(node):
-    """The lock file only names the last process."""
-    return {path: (path.stat().st_mtime_ns, path.is_file() and path.read_bytes()) for path in node.data.rglob("*") if path.name != ".lock"}
-
-
 def output(node, command):
     return node.mq(*command.split()).stdout
 

@@ -7,8 +7,7 @@ import shutil
 import tempfile
 
 import release
-from support.releases import LAST, RELEASES
-from support.wire import eventually
+from support.releases import RELEASES
 
 assert RELEASES
 RETIRED = re.compile(r"(command|flag) disk retry\b")
@@ -42,26 +41,13 @@ def test_one_node_opens_its_data():
 
 
 def test_the_interface_of_the_last_release_is_kept():
-    folder = pathlib.Path(__file__).parent / LAST
+    [folder] = [folder for folder in RELEASES if (folder / "interface.txt").exists()]
     with opened(folder, 1) as node:
         missing = {line for line in (folder / "interface.txt").read_text().splitlines() if not RETIRED.match(line)} - release.interface(node)
-        assert not missing, f"{LAST} had:\n" + "\n".join(sorted(missing))
+        assert not missing, f"{folder.name} had:\n" + "\n".join(sorted(missing))
 
 
 def test_three_nodes_open_their_data():
     for folder in RELEASES:
         with opened(folder, 3) as node:
             node.mq("topic", "verify", "trimmed")
-
-
-def test_a_node_of_a_low_level_writes_nothing_while_it_cannot_elect_a_controller(tmp_path):
-    shutil.unpack_archive(pathlib.Path(__file__).parent / "f2527b9/nodes-3.tar.xz", tmp_path)
-    with release.cluster_in(tmp_path, 3, start=False) as cluster:
-        node = cluster[1]
-        before = release.files_of(node)
-        node.spawn()
-        assert eventually(lambda: "quorum-awaited" in node.log()), node.log()
-        refused = node.mq("cluster", "recover", str(node.data), "--yes", check=False)
-        assert refused.returncode != 0 and "in use" in refused.stderr, refused
-        assert release.files_of(node) == before
-        assert node.stop() == 0 and release.files_of(node) == before

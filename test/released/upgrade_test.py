@@ -5,24 +5,22 @@ import sys
 
 import pytest
 
-from release import files_of
 from support.disks import Disks
 from support.journal import SEGMENT, defer_records
 from support.links import JAVA, kafka_jars
 from support.node import MQ, ROOT, Node, free_port
 from support.quorum import Quorum
-from support.releases import LAST, PEERS, TOO_OLD, built
+from support.releases import LAST, TOO_OLD, built
 from support.replication import Load, check, move_a_broker
-from support.tiered import TIERED, DirectoryStore, create, erase, fill, rows, wait_tiered
+from support.tiered import TIERED, DirectoryStore, create, fill, rows, wait_tiered
 from support.wire import eventually
 
 
-def test_a_cluster_of_each_supported_release_upgrades():
-    for release in PEERS:
-        old = built(release)
-        move_a_broker(str(old))
-        for flags in [], ["--kill"]:
-            subprocess.run([sys.executable, ROOT / "test/cluster/upgrade.py", old, *flags], check=True, timeout=1800)
+def test_a_cluster_of_the_last_release_upgrades():
+    old = built(LAST)
+    move_a_broker(str(old))
+    for flags in [], ["--kill"]:
+        subprocess.run([sys.executable, ROOT / "test/cluster/upgrade.py", old, *flags], check=True, timeout=1800)
 
 
 def cluster_of(release, *arguments):
@@ -31,7 +29,6 @@ def cluster_of(release, *arguments):
 
 
 def lower_level(cluster, level):
-    """After the restart, brokers below level 4 have the shard map without rotation."""
     cluster.mq("cluster", "finalize", f"cluster.version={level}", "--downgrade", "--yes")
     stop_all(cluster)
     cluster.start()
@@ -61,79 +58,37 @@ def await_line(node, pattern):
     return found
 
 
-def try_this_build(node, pattern):
-    """The node logs `pattern` and waits. Then it goes back to its release, and finds its files as it left them."""
-    assert node.stop() == 0
-    old, before = node.binary, files_of(node)
-    node.binary = MQ
-    await_line(node.spawn(), pattern)
-    assert files_of(node) == before
-    assert node.stop() == 0 and files_of(node) == before
-    node.binary = old
-    node.start()
-
-
-@pytest.mark.parametrize("level", [0, 4, 5])
-def test_a_rolling_upgrade_after_finalize_and_the_way_back(level):
+@pytest.mark.parametrize("level", [5, 6])
+def test_a_rolling_upgrade_and_the_way_back(level):
     with cluster_of(LAST, "--set=shards=3") as cluster:
-        lower_level(cluster, level)
+        if level < level_of(cluster):
+            lower_level(cluster, level)
         cluster.create("t", partitions=12)
         load = Load(cluster, "t")
-        cluster.mq("cluster", "finalize", "cluster.version=5")
         roll(cluster, MQ)
         roll(cluster, str(built(LAST)))
         check(cluster, "t", load.end())
-        assert level_of(cluster) == 5
+        assert level_of(cluster) == level
 
 
-def test_a_cluster_that_has_kept_deleted_records_goes_back():
+def test_the_last_release_restores_what_this_build_has_kept():
     with DirectoryStore() as store, cluster_of(LAST, *store.arguments) as cluster:
         cluster.create("t", partitions=3)
         cluster.create("gone", partitions=1)
+        cluster.mq("produce", "gone", input="a\n")
         create(cluster[1], "stored", **TIERED)
         fill(cluster.leader("stored"), "stored", 0, 300)
         wait_tiered(cluster, "stored")
         load = Load(cluster, "t")
         roll(cluster, MQ)
-        assert level_of(cluster) == 5
-        cluster.mq("topic", "trim", "stored", "--before", "20", "--yes")
-        assert rows(cluster, "topic", "list", "--deleted") == []
-
-        cluster.mq("cluster", "finalize", "cluster.version=6")
         cluster.mq("topic", "delete", "gone", "--yes")
         cluster.mq("topic", "trim", "stored", "--before", "55", "--yes")
-        cluster.mq("topic", "alter", "t", "-c", "retention.ms=1d")
-        lower = ("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")
-        assert "erase-deleted" in cluster.mq(*lower, check=False).stderr
-        erase(cluster, "gone", "stored")
-        assert eventually(lambda: cluster.mq(*lower, check=False).returncode == 0, 30)
         roll(cluster, str(built(LAST)))
         check(cluster, "t", load.end())
-        assert cluster.mq("consume", "stored", "-e", "-f", r"%o\n").stdout.split() == [str(offset) for offset in range(55, 300)]
-
-
-def test_the_last_release_runs_only_below_level_6():
-    old = str(built(LAST))
-    with Quorum(3) as cluster:
-        cluster.create("t", partitions=3)
-        node = cluster[3]
-        assert node.stop() == 0
-        node.binary = old
-        assert node.spawn().process.wait(60) != 0 and "start a newer mq" in node.log()
-        node.binary = MQ
-        cluster.start().wait_in_sync("t", 60)
-
-        cluster.mq("cluster", "finalize", "cluster.version=5", "--downgrade", "--yes")
-        assert node.stop() == 0
-        node.binary = old
-        cluster.start().wait_in_sync("t", 60)
-        newcomer = cluster.add(4, start=False)
-        newcomer.binary = old
-        assert len(rows(newcomer.start(), "disk", "list")) == 4
-        roll(cluster, old)
-        newcomer = cluster.add(5, start=False)
-        newcomer.binary = old
-        assert len(rows(newcomer.start(), "disk", "list")) == 5
+        for topic in "gone", "stored":
+            subprocess.run([built(LAST), "topic", "restore", topic, "--yes", "-b", cluster[1].address], check=True, timeout=120)
+        assert cluster.mq("consume", "gone", "-e").stdout == "a\n"
+        assert cluster.mq("consume", "stored", "-e", "-f", r"%o\n").stdout.split() == [str(offset) for offset in range(300)]
 
 
 def test_a_restart_drops_the_entries_that_a_lowering_has_left():
@@ -153,7 +108,7 @@ def test_a_restart_drops_the_entries_that_a_lowering_has_left():
 
 def test_a_restart_after_a_raise_keeps_both_snapshots():
     with Node("--set=metadata.log.max.record.bytes.between.snapshots=1", start=False) as node:
-        node.binary = str(built(LAST))
+        node.binary = str(built(TOO_OLD))
         node.start().mq("cluster", "finalize", "cluster.version=4", "--downgrade", "--yes")
         for number in range(5):
             node.mq("topic", "create", f"t{number}")
@@ -164,48 +119,10 @@ def test_a_restart_after_a_raise_keeps_both_snapshots():
         assert len(list(node.data.glob("metadata/*.snapshot"))) == 2
 
 
-def test_a_broker_that_the_last_release_has_fenced_is_explained():
-    with Quorum(1, prepare=lambda _, node: setattr(node, "binary", str(built(LAST)))) as cluster:
-        watcher = cluster.add(2)
-        cluster.add(3).kill()
-        assert eventually(lambda: "broker-dead" in watcher.mq("explain", "broker", "3", check=False).stdout, 30)
-
-
-def test_doctor_names_the_risk_of_a_level_that_an_old_controller_has_lowered():
-    with Quorum(1, prepare=lambda _, node: setattr(node, "binary", str(built(LAST)))) as cluster:
-        broker = cluster.add(2)
-        cluster[1].mq("cluster", "finalize", "cluster.version=4", "--downgrade", "--yes")
-        assert eventually(lambda: "an election can lose records" in broker.mq("doctor", check=False).stdout, 30)
-
-
-@pytest.mark.parametrize("level", [0, 4])
-def test_a_node_waits_for_finalize_and_changes_nothing(level):
-    with cluster_of(LAST) as cluster:
-        lower_level(cluster, level)
-        cluster.create("t", partitions=3)
-        load = Load(cluster, "t")
-        node = cluster[3]
-        try_this_build(node, "level-awaited")
-        assert node.stop() == 0
-        node.binary = MQ
-        newcomer = cluster.add(4, start=False)
-        newcomer.binary = MQ
-        await_line(newcomer.spawn(), "level-awaited")
-        command = await_line(node.spawn(), r'run: mq ([^"]+)')[1]
-        # The old controller needs a moment to fence the former process, and to connect to the waiting one.
-        assert eventually(lambda: cluster.mq("cluster", "features", check=False).returncode == 0, 30)
-        assert level_of(cluster) == level
-        assert eventually(lambda: cluster.mq(*command.split(), check=False).returncode == 0, 30), cluster.logs()
-        node.ready()
-        newcomer.ready()
-        cluster.wait_in_sync("t", 60)
-        check(cluster, "t", load.end())
-
-
 @pytest.mark.parametrize("level", [0, 4])
 @pytest.mark.parametrize("is_killed", [False, True])
 def test_a_stopped_cluster_raises_its_level(level, is_killed):
-    with cluster_of(LAST) as cluster:
+    with cluster_of(TOO_OLD) as cluster:
         lower_level(cluster, level)
         cluster.create("t", partitions=3)
         cluster.mq("produce", "t", input="".join(f"{number:08d}\n" for number in range(500)))
@@ -224,65 +141,22 @@ def test_a_release_that_is_too_old_is_refused_until_all_nodes_stop():
     with cluster_of(TOO_OLD) as cluster:
         cluster.create("t", partitions=3)
         load = Load(cluster, "t")
-        try_this_build(cluster[3], "runs release 0.7.0.* 0.9.0 first")
-        cluster.wait_in_sync("t", 60)
+        assert cluster[3].stop() == 0
+        cluster[3].binary = MQ
+        await_line(cluster[3].spawn(), "runs release 0.9.0.* 0.10.0 first")
+        cluster[3].stop()
+        cluster[3].binary = cluster[1].binary
+        cluster.start().wait_in_sync("t", 60)
         count = load.end()
         stop_all(cluster)
         cluster[1].binary = cluster[2].binary = MQ
         for node in [cluster[1].spawn(), cluster[2].spawn()]:
             node.ready()
-        await_line(cluster[3].spawn(), "refused: node 3 runs release 0.7.0")
+        await_line(cluster[3].spawn(), "refused: node 3 runs release 0.9.0")
         cluster[3].stop()
         cluster[3].binary = MQ
         cluster.start().wait_in_sync("t", 60)
         check(cluster, "t", count)
-
-
-def test_brokers_without_a_controller_do_not_end_each_others_wait():
-    binary = str(built(LAST))
-    with Quorum(1, brokers=2, prepare=lambda _, node: setattr(node, "binary", binary)) as cluster:
-        lower_level(cluster, 4)
-        stop_all(cluster)
-        before = {number: files_of(cluster[number]) for number in (2, 3)}
-        for node in cluster.nodes.values():
-            node.binary = MQ
-        for node in [cluster[2].spawn(), cluster[3].spawn()]:
-            await_line(node, "(?s)quorum-awaited.*quorum-awaited")
-        assert {number: files_of(cluster[number]) for number in before} == before
-        cluster[1].start()
-        for number in before:
-            cluster[number].ready()
-        assert level_of(cluster) == 5
-
-
-def test_a_waiting_node_learns_of_a_voter_that_its_list_lacks():
-    binary = str(built(LAST))
-    with Quorum(1, prepare=lambda _, node: setattr(node, "binary", binary)) as cluster:
-        second = cluster.nodes[2] = Node("--node-id", "2", "--roles=controller", start=False)
-        second.arguments += ["--controllers", f"{cluster.controllers},2@{second.host}:{second.peer_port}"]
-        second.binary = binary
-        second.start()
-        assert eventually(lambda: cluster.mq("cluster", "join", "2", check=False).returncode == 0, 30)
-        cluster.mq("cluster", "finalize", "cluster.version=4", "--downgrade", "--yes")
-        for node in cluster.nodes.values():
-            node.terminate()
-        for node in cluster.nodes.values():
-            node.stop()
-            node.binary = MQ
-        assert level_of(cluster.start()) == 5
-
-
-def test_the_only_voter_waits_beside_a_broker_that_is_too_old():
-    binary = str(built(TOO_OLD))
-    with Quorum(1, prepare=lambda _, node: setattr(node, "binary", binary)) as cluster:
-        broker = cluster.add(2)
-        cluster.mq("topic", "create", "t", "-p", "1", "-r", "2")
-        cluster.mq("produce", "t", input="a\n")
-        try_this_build(cluster[1], "node 2 runs a release that is too old")
-        assert broker.stop() == 0 and cluster[1].stop() == 0
-        broker.binary = cluster[1].binary = MQ
-        cluster.start().wait_in_sync("t", 60, replicas=2)
-        assert cluster.mq("consume", "t", "-e").stdout == "a\n"
 
 
 def test_a_node_of_this_build_goes_back():

@@ -5,9 +5,8 @@ import unittest
 from support.node import ROOT
 
 RELEASES = sorted(path.parent for path in ROOT.glob("test/released/*/nodes-1.tar.xz"))
-LAST = "7a39b7be"  # 0.9.0
-PEERS = ["5c3e25e5", LAST]  # they work in one cluster with this build
-TOO_OLD = "d0acfa5f"  # 0.7.0
+LAST = "1b8083c8"  # 0.10.0, which works in one cluster with this build
+TOO_OLD = "7a39b7be"  # 0.9.0
 
 
 def built(release):

@@ -195,8 +195,9 @@ class ApplyPlanner {
 
   void planLimits() {
     if (!cluster_.supportsLimits && !declared_.limits.empty()) {
-      plan_.refusals.push_back(declared_.limits.begin()->second.origin +
-                               ": this cluster has no limits, because it is Kafka or an older release; leave them out");
+      plan_.refusals.push_back(
+          declared_.limits.begin()->second.origin +
+          ": this cluster has no limits, because it is Kafka or below cluster.version 6; leave them out");
       return;
     }
     for (const auto& [prefix, limit] : declared_.limits) planLimit(prefix, limit);

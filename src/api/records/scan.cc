@@ -5,7 +5,6 @@
 
 #include "admin/lookup.h"
 #include "admin/partitions.h"
-#include "api/json_text.h"
 #include "api/quota_charge.h"
 #include "api/records/leaders.h"
 #include "api/records/partition_reader.h"
@@ -199,7 +198,7 @@ PrintedRecord withStoredBytes(PrintedRecord record, const record::RecordView& st
 struct ScanState {
   RecordFilter filter;
   std::optional<size_t> cutBytes;
-  bool showsStored = false, isAsText = false;
+  bool showsStored = false;
   RecordJson writer;
   size_t bytes = 0, records = 0, recordsMax = 0;  // of the result
 };
@@ -236,14 +235,9 @@ class RecordCollector final : public RecordVisitor {
     ++count_;
     ++scan.records;
     scan.bytes += text->size();
-    if (scan.isAsText) {
-      records_.emplace_back(record.offset);
-      records_.emplace_back(stored.timestamp.value());
-      records_.emplace_back(std::move(*text));
-    } else {
-      records_.push_back(finishedJson(*text));
-      sizes_.emplace_back(text->size());
-    }
+    records_.emplace_back(record.offset);
+    records_.emplace_back(stored.timestamp.value());
+    records_.emplace_back(std::move(*text));
     return {};
   }
   Json finish(const ReadProgress& progress, Duration throttle) {
@@ -256,7 +250,6 @@ class RecordCollector final : public RecordVisitor {
     if (progress.deleted > 0) item["deleted_offsets"] = progress.deleted;
     if (progress.isPending) item["pending"] = true;
     item["records"] = std::move(records_);
-    if (!scan_->isAsText) item["sizes"] = std::move(sizes_);
     return item;
   }
 
@@ -264,7 +257,7 @@ class RecordCollector final : public RecordVisitor {
   const std::shared_ptr<ScanState> scan_;
   const size_t limit_;
   size_t count_ = 0;
-  Json::array_t records_, sizes_;
+  Json::array_t records_;
 };
 
 // The shipped decoder counts only if it has a source of schemas, because its framing also fits many binary numbers.
@@ -289,7 +282,6 @@ Reply answerScan(Call& call) {
   if (call.has("cut_bytes")) scan->cutBytes = call.integer("cut_bytes");
   scan->recordsMax = call.arguments.value("records_max", kScanResultRecords);
   scan->showsStored = call.flag("as_stored");
-  scan->isAsText = call.flag("as_text");
   PartitionReader reader(
       call, *topic,
       {.isCommittedOnly = call.flag("committed"),
@@ -320,7 +312,6 @@ Reply answerScan(Call& call) {
 constexpr Route kScanRoutes[] = {
     {.name = kBoundsRoute, .awaitsTransfers = true, .handle = answerBounds},
     {.name = kScanRoute, .awaitsTransfers = true, .handle = answerScan},
-    {.name = kFieldScanRoute, .awaitsTransfers = true, .handle = answerScan},
 };
 
 }  // namespace

@@ -13,13 +13,11 @@ namespace mq::api {
 inline constexpr std::string_view kBoundsRoute = "records.bounds";
 
 // Needs Read on the topic. Reads for a short time, so the caller repeats it. Arguments: committed, and optionally
-// cut_bytes, decode, as_stored, as_text, filter, markers, bytes_max and records_max. Items: from, to, and limit, which
-// is the most records to return. Items of the result: next, records, scanned_bytes, scanned_records, undecoded_records,
-// deleted_offsets and throttle_ms. With as_text, `records` has three values for each record: its offset, its timestamp,
-// and its JSON as a string. 0.8.0 and 0.9.0 do not know as_text: they use objects, and the `sizes` of their texts.
+// cut_bytes, decode, as_stored, filter, markers, bytes_max and records_max. Items: from, to, and limit, which is the
+// most records to return. Items of the result: next, records, scanned_bytes, scanned_records, undecoded_records,
+// deleted_offsets and throttle_ms. `records` has three values for each record: its offset, its timestamp, and its JSON
+// as a string.
 inline constexpr std::string_view kScanRoute = "records.scan";
-// The same route, as 0.8.0 and 0.9.0 call it for a filter with `field`.
-inline constexpr std::string_view kFieldScanRoute = "records.scan-fields";
 
 struct RecordFilter {
   RecordMatcher matcher;

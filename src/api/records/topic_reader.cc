@@ -182,7 +182,7 @@ Co<void> TopicReader::askBounds(std::vector<size_t> inputs, bool waits) {
 Co<std::vector<Scanned>> TopicReader::scan(std::vector<ScanRange> ranges) {
   LeaderRequest request{.route = kScanRoute, .arguments = scanArguments, .limit = kScanCallLimit, .patience = patience};
   request.arguments["committed"] = isCommittedOnly_;
-  request.arguments["as_text"] = true;
+  request.arguments["as_text"] = true;  // without it, a leader of 0.10.0 sends objects
   for (const ScanRange& range : ranges) {
     Json& item = request.partitions.emplace_back();
     item["partition"] = inputs_[range.input].partition;

@@ -79,12 +79,8 @@ Reply ownDiskRows(Call& call) {
   std::map<DiskIndex, uint64_t> kept = co_await keptBytesByDisk(call.context);
   std::ranges::stable_sort(layout.disks, {}, &storage::DiskStatus::path);
   Json items = Json::array();
-  for (const storage::DiskStatus& disk : layout.disks) {
+  for (const storage::DiskStatus& disk : layout.disks)
     items.push_back(diskStatusRow(call.context.node(), layout, disk, kept[disk.index]));
-    // A broker of 0.9.0 that passes the row on would log an error for this field.
-    if (call.context.image().level(metadata::kClusterVersion) < metadata::kClusterVersionRestore)
-      items.back().erase("kept");
-  }
   co_return Json{{"items", std::move(items)}};
 }
 

@@ -4,7 +4,7 @@
 
 namespace mq::cli {
 
-// The target of each move that the controller has begun by itself. Kafka and older releases have none.
+// The target of each move that the controller has begun by itself. Kafka has none.
 std::map<TopicPartition, int32_t> ownMovesOf(Client& client);
 void addOwnMoves(Client& client, ClusterView& view);
 

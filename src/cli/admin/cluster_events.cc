@@ -25,7 +25,7 @@ std::vector<std::string> eventKindsWith(const std::string& word) {
 // Oldest first.
 std::vector<OutputJson> recordedEvents(Client& client, const Arguments& arguments, size_t last) {
   const std::string word = arguments.text("kind", "");
-  std::vector<std::string> kinds = eventKindsWith(word);
+  const std::vector<std::string> kinds = eventKindsWith(word);
   OutputJson query = {{"kind", kinds}, {"limit", std::clamp<size_t>(last, 100, 1000)}};
   if (const auto topic = arguments.text("topic")) query["topic"] = *topic;
   if (const auto group = arguments.text("group")) query["subject"] = "group:" + *group;
@@ -33,12 +33,6 @@ std::vector<OutputJson> recordedEvents(Client& client, const Arguments& argument
   std::set<int32_t> missing;
   for (bool hasMore = !kinds.empty(); hasMore && items.size() < last;) {
     Result<OutputJson> page = tryRoute(client, "monitoring.events", query);
-    // A broker of 0.9.0 refuses the kinds that it does not record.
-    if (page.errorCode() == Error::invalidRequest && std::erase_if(kinds, monitor::isEventOfRestores) > 0) {
-      query["kind"] = kinds;
-      hasMore = !kinds.empty();
-      continue;
-    }
     if (page.errorCode() == Error::unsupportedVersion)
       fail(exitFailed, "{} records no events: it is Apache Kafka or another kind of broker", client.where());
     if (!page) failOnError("cannot list events", page.errorCode(), page.failure().message);

@@ -26,11 +26,7 @@ class DeletedClient : public RouteClient {
  public:
   explicit DeletedClient(const Arguments& arguments)
       : RouteClient(arguments, "deleted",
-                    "keeps nothing that was deleted: it is Apache Kafka or another kind of broker", kRestoreTimeout) {
-    const OutputJson probe = {{"contains", " "}};  // no topic matches, so no other broker is asked
-    if (tryRoute(client(), "deleted.list", probe).errorCode() == Error::invalidRequest)
-      fail(exitFailed, "{} keeps nothing that was deleted: it runs an older release of mq", client().where());
-  }
+                    "keeps nothing that was deleted: it is Apache Kafka or another kind of broker", kRestoreTimeout) {}
 };
 
 int64_t integerIn(const OutputJson& row, const char* name) {

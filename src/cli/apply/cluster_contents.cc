@@ -143,7 +143,7 @@ void readLimits(Client& client, admin::ClusterContents& contents) {
   wire::ListConfigResourcesRequest request;
   request.resourceTypes = {kLimitResource};
   const auto listed = client.call(request);
-  if (listed.errorCode == Error::unsupportedVersion) return;  // an older release
+  if (listed.errorCode == Error::unsupportedVersion) return;  // below cluster.version 6
   failOnError("cannot list the limits", listed.errorCode, std::nullopt);
   contents.supportsLimits = true;
   for (const auto batch : batchesOf(listed.configResources)) {

@@ -63,9 +63,7 @@ admin::RestoreWindow askRestoreWindow(Client& client, const std::vector<std::str
   const Result<OutputJson> answer = tryRoute(client, "deleted.window", {{"topic", topics}, {"trim", isTrim}});
   if (answer)
     return {answer->at("restorable_ms").get<int64_t>(), textIn(*answer, "reason", ""), answer->value("caveat", "")};
-  // Apache Kafka and older releases of mq lack the route, and keep nothing.
-  return {.ms =
-              answer.errorCode() == Error::unsupportedVersion || answer.errorCode() == Error::invalidRequest ? 0 : -1};
+  return {.ms = answer.errorCode() == Error::unsupportedVersion ? 0 : -1};  // Apache Kafka keeps nothing
 } catch (const OutputJson::exception&) {
   return {.ms = -1};
 }

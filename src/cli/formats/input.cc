@@ -19,37 +19,11 @@ namespace {
 constexpr size_t kPiece = 64_KiB;  // what a pipe holds
 constexpr int kIdleMs = 20;
 
-// Whether most characters are printable ASCII, and none is a control character. `low` is the position of the low byte
-// in each pair.
-bool looksLikeUtf16(std::string_view start, size_t low) {
-  size_t units = std::min<size_t>(start.size(), 256) / 2;
-  size_t ascii = 0;
-  for (size_t i = 0; i < units; ++i) {
-    if (start[2 * i + 1 - low] != 0) continue;
-    auto c = static_cast<unsigned char>(start[2 * i + low]);
-    if (c < ' ' && c != '\n' && c != '\r' && c != '\t') return false;
-    if (c < 0x7f) ++ascii;
-  }
-  return units >= 2 && 2 * ascii > units;
-}
-
-void refuseWideText(std::string_view name, std::string_view start, const InputOptions& options) {
-  if (auto encoding = wideEncodingOf(start, options))
-    fail(exitFailed, "{0} is {1} text, not UTF-8; convert it with: iconv -f {1} -t UTF-8", name, *encoding);
+void refuseWideText(std::string_view name, std::string_view start) {
+  if (const char* encoding = markedWideEncoding(start))
+    fail(exitFailed, "{0} is {1} text, not UTF-8; convert it with: iconv -f {1} -t UTF-8", name, encoding);
 }
 }  // namespace
-
-std::optional<std::string_view> wideEncodingOf(std::string_view start, const InputOptions& options) {
-  if (const char* marked = markedWideEncoding(start)) return marked;
-  // Short fields with NUL bytes between them look like UTF-16.
-  auto hasNul = [](const FormatPiece& piece) { return piece.text.contains('\0'); };
-  if (options.delimiter.contains('\0') || options.keyDelimiter.value_or("").contains('\0') ||
-      std::ranges::any_of(options.format, hasNul))
-    return std::nullopt;
-  if (looksLikeUtf16(start, 0)) return "UTF-16LE";
-  if (looksLikeUtf16(start, 1)) return "UTF-16BE";
-  return std::nullopt;
-}
 
 void checkEncodingOfFile(const std::string& path, const InputOptions& options) {
   const bool isStdin = path == "-";
@@ -58,9 +32,9 @@ void checkEncodingOfFile(const std::string& path, const InputOptions& options) {
       !S_ISREG(status.st_mode))
     return;
   const kj::AutoCloseFd descriptor = openInput(path);
-  char start[256];
+  char start[4];
   const ssize_t got = ::pread(descriptor, start, sizeof start, ::lseek(descriptor, 0, SEEK_CUR));
-  if (got > 0) refuseWideText(isStdin ? "stdin" : path, {start, static_cast<size_t>(got)}, options);
+  if (got > 0) refuseWideText(isStdin ? "stdin" : path, {start, static_cast<size_t>(got)});
 }
 
 Input::Input(int descriptor, std::string name, InputOptions options)
@@ -142,7 +116,7 @@ void Input::checkEncoding() {
   auto start = [&] { return asText(Bytes(buffer_).subspan(at_, left())); };
   while (left() < 4 && (left() == 0 || static_cast<uint8_t>(start()[0]) >= 0xEF) && !start().contains('\n') && fill()) {
   }
-  refuseWideText(name_, start(), options_);
+  refuseWideText(name_, start());
   if (options_.framing == Framing::formatted && start().starts_with(kUtf8Bom)) take(kUtf8Bom.size());
 }
 

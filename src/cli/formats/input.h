@@ -49,9 +49,8 @@ struct InputRecord {
 kj::AutoCloseFd openInput(const std::string& path);  // "-" is stdin; ends the command if it cannot be opened
 
 inline constexpr std::string_view kUtf8Bom = "\xEF\xBB\xBF";
-// If input that begins with `start` is UTF-16 or UTF-32: the name of that encoding for `iconv -f`.
-std::optional<std::string_view> wideEncodingOf(std::string_view start, const InputOptions& options);
-// Ends the command if text input is a regular file in such an encoding. Consumes nothing, and leaves pipes to Input.
+// Ends the command if text input is a regular file with the byte order mark of UTF-16 or UTF-32. Consumes nothing, and
+// leaves pipes to Input.
 void checkEncodingOfFile(const std::string& path, const InputOptions& options);
 
 class Input {

@@ -4,6 +4,8 @@
 
 #include "base/escape.h"
 
+#include "base/text_file.h"
+
 namespace mq::cli {
 
 std::optional<std::string> InputWarnings::checkFields(const JsonRecord& record) {
@@ -38,10 +40,10 @@ std::optional<std::string> InputWarnings::check(const InputRecord& record) {
 }
 
 std::string InputWarnings::checkStart(std::string_view raw) {
-  if (auto encoding = wideEncodingOf(raw, options_)) {
+  if (const char* encoding = markedWideEncoding(raw)) {
     hasNamedStart_ = hasNamedLineEnd_ = true;
     return fmt::format("the input looks like {0} text and is sent unchanged (convert it with: iconv -f {0} -t UTF-8)",
-                       *encoding);
+                       encoding);
   }
   if (!raw.starts_with(kUtf8Bom)) return {};
   hasNamedStart_ = true;

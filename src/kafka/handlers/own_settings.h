@@ -2,8 +2,8 @@
 #pragma once
 #include <vector>
 
-#include "config/own_settings.h"
 #include "config/setting.h"
+#include "config/topic_settings.h"
 #include "kafka/session.h"
 
 namespace mq::kafka {

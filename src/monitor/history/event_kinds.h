@@ -14,8 +14,4 @@ inline constexpr std::string_view kListedEventKinds =
     "silence-changed|offsets-expired|transaction-expired|topic-restored|records-restored|kept-erased|kept-evicted|"
     "kept-offsets-lost";
 
-constexpr bool isEventOfRestores(std::string_view kind) {
-  return kind.ends_with("-restored") || kind.starts_with("kept-");
-}
-
 }  // namespace mq::monitor

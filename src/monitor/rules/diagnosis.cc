@@ -415,8 +415,6 @@ class Doctor {
       }
       if (finalized >= supported) continue;
       items.push_back(fmt::format("{} is at level {} of {}: it controls {}", feature, finalized, supported, purpose));
-      if (feature == std::string_view(metadata::kClusterVersion) && finalized < metadata::kClusterVersionMin)
-        items.back() += fmt::format(". Below level {}, an election can lose records", metadata::kClusterVersionMin);
       levels += fmt::format(" {}={}", feature, supported);
     }
     if (items.empty()) return;

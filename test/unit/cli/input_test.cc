@@ -135,10 +135,11 @@ TEST_CASE("input: text loses its byte order marks and is refused as UTF-16; othe
   CHECK(all(bom + "k=1\n" + bom + "k=2\n", keyed) == Texts{"k|1", "k|2"});
   CHECK(all(bom, keyed) == Texts{});
   CHECK(all(bom + "k=1\n", {}) == Texts{bom + "k=1"});
-  for (const std::string& wide : {"\xff\xfek\0=\0v\0"s, "\xfe\xff\0k\0=\0v"s, "k\0=\0v\0\n\0"s}) {
+  for (const std::string& wide : {"\xff\xfek\0=\0v\0"s, "\xfe\xff\0k\0=\0v"s}) {
     CHECK(failureOf(wide, keyed).contains("iconv -f UTF-16"));
     CHECK(failureOf(wide, {}) == "none");
   }
+  CHECK(failureOf("k\0=\0v\0\n"s, keyed) == "none");  // without a mark, NUL bytes are data
   CHECK(all("k\0v\0"s, {.delimiter = "\0"s, .keyDelimiter = "=", .isText = true}) == Texts{"k", "v"});
 }
 

@@ -41,14 +41,14 @@ TEST_CASE("identity: a node that is of no cluster yet talks to everybody") {
   CHECK(why(node(1, std::nullopt), node(2, std::nullopt)) == "");
 }
 
-TEST_CASE("identity: a release before 0.8.0 is refused in both directions") {
+TEST_CASE("identity: a release before 0.10.0 is refused in both directions") {
   Identity peer = node(2);
-  for (const char* version : {"0.1.0", "0.7.0", "0.7.12"}) {
+  for (const char* version : {"0.1.0", "0.8.0", "0.9.12"}) {
     peer.version = version;
-    CHECK(why(node(1), peer).contains("Upgrade all nodes to 0.9.0 first"));
+    CHECK(why(node(1), peer).contains("Upgrade all nodes to 0.10.0 first"));
     CHECK(mismatch(node(1), NodeId(2), peer) == why(node(1), peer));
   }
-  for (const char* version : {"0.8.0", "0.9.0", "0.10.0", "1.0.0"}) {
+  for (const char* version : {"0.10.0", "0.11.0", "1.0.0"}) {
     peer.version = version;
     CHECK(why(node(1), peer) == "");
     CHECK_FALSE(mismatch(node(1), NodeId(2), peer));

@@ -37,7 +37,7 @@ uint32_t checksumOfSamples(Make make) {
 TEST_CASE("released bytes: the controller's messages") {
   using Outcome = Result<controller::Answered>;
   constexpr uint32_t kOfRequests[] = {0xda435235U, 0xb2fd02d7U, 0xe4c7e688U, 0x6bcf191eU, 0x524f6bf7U,
-                                      0x38b34e4fU, 0x44063d4cU, 0x4e21a432U, 0x15a68670U, 0xa7a38851U,
+                                      0x38b34e4fU, 0x44063d4cU, 0x72fdf522U, 0xa430ed15U, 0xa7a38851U,
                                       0x0ca06f44U, 0x6d8a7aecU, 0xc3cd4d30U, 0x44b97629U, 0x0ccfe998U,
                                       0xa92f01fbU, 0x1604066eU, 0xfecc7f72U, 0x4ea6cd1cU, 0x160479acU};
   constexpr uint32_t kOfResponses[ControllerSamples::kResponses] = {

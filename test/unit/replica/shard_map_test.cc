@@ -33,14 +33,12 @@ TEST_CASE("ShardMap: a broker's leaders reach its shards, for any number of brok
   }
 }
 
-TEST_CASE("ShardMap: both maps stay as other nodes compute them") {
+TEST_CASE("ShardMap: the map stays as other nodes compute it") {
   const TopicId topic = Uuid::fromHalves(0, 5);
-  std::vector<uint32_t> plain, rotated;
+  std::vector<uint32_t> rotated;
   for (const int32_t partition : {0, 1, 23, 24, 191, 192, 1000}) {
-    plain.push_back(ShardMap{8, false}.shardOf({topic, partition}));
-    rotated.push_back(ShardMap{8, true}.shardOf({topic, partition}));
+    rotated.push_back(ShardMap{8}.shardOf({topic, partition}));
   }
-  CHECK(plain == std::vector<uint32_t>{5, 6, 4, 5, 4, 5, 5});
   CHECK(rotated == std::vector<uint32_t>{5, 6, 2, 6, 2, 6, 3});
 }
 

@@ -62,11 +62,6 @@ function follow() {
   else if (saved.id !== login.value.id) login.set(saved);
 }
 
-try {
-  sessionStorage.removeItem("mq.login"); // the password of a tab that was logged in before an upgrade from 0.9.0
-} catch {
-  // The browser forbids storage.
-}
 follow();
 addEventListener("storage", follow);
 addEventListener("pageshow", follow);

@@ -44,8 +44,6 @@ async function exportAll(fields, state, signal, changed) {
   for (let isAtEnd = false; !isAtEnd; ) {
     const [earlier, checked] = [state.cost, state.parts.length];
     const result = await searchForward({ ...fields, ...REQUEST_LIMITS, ...state.position }, signal, (hits, progress) => {
-      if (hits.some((hit) => hit.decoded))
-        throw new Error("A broker of an earlier release sends decoded records. Finish the upgrade, or choose “Do not decode”.");
       const parts = hits.length ? [new Blob([hits.map(jsonLine).join("")])] : [];
       state.parts.push(...parts);
       state.records += hits.length;
