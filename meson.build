@@ -6,11 +6,11 @@ project('mq', 'cpp', 'c',
                     'default_library=static'])
 
 cpp = meson.get_compiler('cpp')
-if cpp.get_id() == 'gcc' and cpp.version().version_compare('<14')
-  error('g++ before 14 cannot compile the coroutines of mq correctly: use CXX=clang++-19, as ./dev does')
-elif cpp.get_id() == 'gcc' and cpp.version().version_compare('<15')
-  add_project_arguments('-include', meson.project_source_root() / 'src/runtime/old_gcc.h', language: 'cpp')
+# clang builds the sanitizers, the fuzzers, the packages and arm64, with GCC's library.
+if not cpp.compiles('#include <version>\nstatic_assert(_GLIBCXX_RELEASE >= 16);', name: 'libstdc++ 16')
+  error('mq needs GCC 16, which conda-forge has as gxx, and the container image gcc:16 too; see mq-install(7)')
 endif
+is_gcc = cpp.get_id() == 'gcc'
 
 # The versions of Debian 12, the oldest that are tested. An older library would fail minutes into the build.
 too_old = []
@@ -28,28 +28,30 @@ endif
 # Debian's meson does not know these levels by name.
 add_project_arguments('-std=c++23', language: 'cpp')
 add_project_arguments('-std=gnu23', language: 'c')
-add_project_arguments(cpp.get_supported_arguments(
-  '-fvisibility=hidden', '-fvisibility-inlines-hidden', '-fno-omit-frame-pointer', '-mno-omit-leaf-frame-pointer',
-  '-Wno-unused-parameter', '-Wno-missing-field-initializers', '-Wno-sign-compare', '-Wno-gnu-zero-variadic-macro-arguments',
-  '-Wno-vla-cxx-extension', '-Wno-subobject-linkage', '-Wimplicit-fallthrough', '-Wthread-safety'), language: 'cpp')
-if cpp.get_id() == 'clang'
+add_project_arguments('-fvisibility=hidden', '-fvisibility-inlines-hidden', '-fno-omit-frame-pointer', '-mno-omit-leaf-frame-pointer',
+  '-Wno-unused-parameter', '-Wno-missing-field-initializers', '-Wno-sign-compare', '-Wimplicit-fallthrough', language: 'cpp')
+if is_gcc
+  # The first warns only inside the standard library, of what cannot happen. The second objects to joined sources.
+  add_project_arguments('-Wno-maybe-uninitialized', '-Wno-subobject-linkage', language: 'cpp')
+  # An object depends on the headers of its precompiled header too. It does not name its checkout, so that a compiler
+  # cache can serve another one.
+  add_project_arguments('-fpch-deps', '-fdebug-prefix-map=' + meson.project_build_root() + '=.', language: 'cpp')
+  # The compiler collects its garbage less often.
+  add_project_arguments('-pipe', '--param=ggc-min-heapsize=1048576', language: 'cpp')
+else
+  add_project_arguments('-Wno-gnu-zero-variadic-macro-arguments', '-Wno-vla-cxx-extension', '-Wthread-safety', language: 'cpp')
   # A precompiled header is told from its content: times would make one out of a compiler cache useless.
-  add_project_arguments('-Xclang', '-fno-pch-timestamp', language: 'cpp')
-  # Objects do not name their checkout, so that a compiler cache can serve another one.
-  add_project_arguments('-ffile-compilation-dir=.', language: 'cpp')
+  add_project_arguments('-Xclang', '-fno-pch-timestamp', '-ffile-compilation-dir=.', language: 'cpp')
   # Without it, every unit instantiates the templates of its precompiled header again.
   add_project_arguments('-fpch-instantiate-templates', language: 'cpp')
-  if get_option('debug') and not get_option('debug_variables')
-    # Backtraces and profiles need lines alone; types and variables cost much of a build's time.
-    add_project_arguments('-gline-tables-only', language: 'cpp')
-  endif
+endif
+if get_option('debug') and not get_option('debug_variables')
+  # Backtraces and profiles need lines alone; types and variables cost much of a build's time.
+  add_project_arguments('-g1', language: 'cpp')
 endif
 if host_machine.cpu_family() != 'x86_64'
   # Compute as x86-64 does, where most tests run: char is signed, and a product is rounded before it is added.
   add_project_arguments('-fsigned-char', '-ffp-contract=off', language: ['c', 'cpp'])
-endif
-if cpp.has_link_argument('-fuse-ld=lld')
-  add_project_link_arguments('-fuse-ld=lld', language: 'cpp')
 endif
 
 # Hardening as in Debian's packages. A sanitizer has its own checks, which the fortified functions of glibc would bypass.
@@ -128,11 +130,7 @@ elif get_option('profile') != ''
 endif
 profile_dep = declare_dependency(compile_args: profile_args)
 
-# The system's Python comes first. One of a version manager is often built without optimization, and starts through a script.
-python = find_program('/usr/bin/python3', version: '>=3.11', required: false)
-if not python.found()
-  python = find_program('python3')
-endif
+python = find_program('python3', version: '>=3.15')
 
 # custom_target(kwargs: joined, input: SOURCES) joins a target's sources into a few translation units (etc/scripts/unity.py).
 # Each spare unit costs a start of the compiler, so only the large targets take joined_many.
@@ -151,12 +149,19 @@ cold_options = get_option('optimization') in ['2', '3'] ? ['optimization=s'] : [
 parts = {'io_uring': uring_dep.found() ? '' : 'it needs liburing 2.3'}
 
 subdir('src')
+# Debian's C++ runtime is older than this compiler's, so an installed mq has its own.
+foreach name : ['libstdc++.so.6', 'libgcc_s.so.1']
+  file = run_command('sh', '-c', 'realpath -e "$("$@")"', 'sh', cpp.cmd_array(), '-print-file-name=' + name, check: true).stdout().strip()
+  install_data(file, rename: name, install_dir: 'lib/mq/libraries', install_mode: 'rw-r--r--')
+  runtime_folder = import('fs').parent(file)
+endforeach
 # The linker keeps the first copy of each template instance. So the fully optimized libraries come first.
 data_path = [base_lib, runtime_lib, runtime_uv_lib, record_lib, wire_lib, storage_lib, replica_lib, kafka_lib, peer_lib,
              metadata_lib, metrics_lib, tls_lib, formats_lib, cli_lib]
 mq = executable('mq', 'src/main.cc', link_whole: data_path, dependencies: [cli_dep], install: true, pie: true,
-  # The tarball has its libraries there. Without new dtags, the path also holds for their libraries and for plugins.
-  install_rpath: '$ORIGIN/../lib/mq/libraries',
+  # The C++ runtime is there, and the libraries of the tarball.
+  # Without new dtags, the path also holds for their libraries and for plugins.
+  install_rpath: '$ORIGIN/../lib/mq/libraries', build_rpath: is_gcc ? '' : runtime_folder,
   link_args: allocator_link_args + cpp.get_supported_link_arguments('-Wl,--disable-new-dtags', '-Wl,--gc-sections'))
 subdir('plugins/support')
 subdir('plugins')

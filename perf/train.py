@@ -128,7 +128,7 @@ def main() -> None:
             train(nodes)
         if not os.listdir(counts):
             raise BenchError(f"{MQ} wrote no counts; build it with -Dprofile=generate")
-        subprocess.run(["llvm-profdata-19", "merge", "-o", profile, counts], check=True)
+        subprocess.run(["llvm-profdata-22", "merge", "-o", profile, counts], check=True)
 
 
 if __name__ == "__main__":

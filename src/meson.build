@@ -1,6 +1,4 @@
 src_inc = include_directories('.')
-# clang 19 warns of a deprecated call inside libstdc++ 12's stable_sort and stable_partition.
-stable_sort_flags = cpp.get_supported_arguments('-Wno-deprecated-declarations')
 
 # In the order of test/tidy/layers.txt: a folder links only what stands above it.
 subdir('base')

@@ -22,7 +22,16 @@ jobs:
     env:
       MQ_PACKAGES: build/packages
     steps:
+      - run: apt-get update -qq && apt-get install -y -qq bzip2 ca-certificates
       - uses: actions/checkout@v6
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: tools
+          condarc: "channels: [conda-forge]"
+          create-args: python=3.15 pip nodejs=26 openjdk=25 maven=3.10
+      - run: |  # the compiler would take the libraries of its own environment
+          "$MAMBA_EXE" create -qy -n gcc -c conda-forge gxx=16
+          printf '%s\n' "$MAMBA_ROOT_PREFIX/envs/tools/bin" "$MAMBA_ROOT_PREFIX/envs/gcc/bin" >>"$GITHUB_PATH"
       - run: ./dev package --tag "$GITHUB_REF_NAME"
       - run: ./dev test unit package
       - uses: actions/upload-artifact@v7

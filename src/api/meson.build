@@ -100,6 +100,6 @@ api_sources = files(
 )
 api_uses = [monitor_dep, json_dep, telemetry_dep]
 api_lib = static_library('api', custom_target(kwargs: joined_many, input: api_sources),
-  cpp_pch: 'pch/precompiled.h', cpp_args: stable_sort_flags, override_options: cold_options,
+  cpp_pch: 'pch/precompiled.h', override_options: cold_options,
   include_directories: src_inc, dependencies: [api_uses, declarations_dep, formats_dep, rdkafka_dep, record_dep, re2_dep, share_dep, wire_dep])
 api_dep = declare_dependency(link_with: api_lib, include_directories: src_inc, dependencies: api_uses)

@@ -134,7 +134,7 @@ bool balanceByMember(std::vector<SharedTopic>& topics, std::vector<size_t>& load
   };
   size_t steps = 0;
   const auto takeOne = [&](size_t taker) {
-    for (const auto [load, giver] : std::views::reverse(ranked)) {
+    for (auto [load, giver] : std::views::reverse(ranked)) {
       if (load < loads[taker] + 2) break;
       for (SharedTopic* topic : std::views::reverse(topicsHeld[giver])) {
         ++steps;

@@ -52,6 +52,6 @@ monitor_sources = files(
 )
 monitor_uses = [admin_dep, link_dep, formats_dep, json_dep]
 monitor_lib = static_library('monitor', custom_target(kwargs: joined, input: monitor_sources),
-  cpp_args: stable_sort_flags, override_options: cold_options,
+  override_options: cold_options,
   include_directories: src_inc, dependencies: [monitor_uses, wire_dep, replica_pch_dep])
 monitor_dep = declare_dependency(link_with: monitor_lib, include_directories: src_inc, dependencies: monitor_uses)

@@ -35,7 +35,7 @@ Result<uint32_t> readPluginAbi(Bytes file) {
     return Failure(Error::invalidConfig, "the file is not an ELF shared object, so it is not a plugin");
   const auto header = elfStructAt<ElfW(Ehdr)>(file, 0);
   if (!header) return truncated;
-  const ElfW(Ehdr)& own = __ehdr_start;
+  const ElfW(Ehdr) & own = __ehdr_start;
   if (header->e_ident[EI_CLASS] != own.e_ident[EI_CLASS] || header->e_ident[EI_DATA] != own.e_ident[EI_DATA] ||
       header->e_machine != own.e_machine)
     return Failure(Error::invalidConfig, "the file is built for another processor architecture; rebuild it here");

@@ -34,7 +34,10 @@ char** programArguments = nullptr;
 struct ConstructorTable {
   uint64_t address = 0, bytes = 0;
 
-  [[clang::no_sanitize("function")]] void run(const link_map& library) const {
+#ifdef __clang__
+  [[clang::no_sanitize("function")]]
+#endif
+  void run(const link_map& library) const {
     using Constructor = void (*)(int, char**, char**);
     // NOLINTNEXTLINE(performance-no-int-to-ptr): the dynamic linker gives the library's address as a number
     const auto* table = reinterpret_cast<const Constructor*>(library.l_addr + address);

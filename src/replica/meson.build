@@ -9,6 +9,6 @@ replica_pch_dep = declare_dependency()
 if shares_pch
   replica_pch = static_library('precompiled', empty_source,
     cpp_pch: 'pch/precompiled.h', override_options: cold_options, dependencies: [replica_dep, thread_dep])
-  replica_pch_dep = declare_dependency(compile_args: ['-include-pch', 'src/replica/libprecompiled.a.p/precompiled.h.pch'],
+  replica_pch_dep = declare_dependency(compile_args: [pch_flag, 'src/replica/libprecompiled.a.p' / pch_name],
     sources: custom_target(output: 'precompiled_is_built.h', command: ['touch', '@OUTPUT@'], depends: replica_pch), dependencies: thread_dep)
 endif

@@ -174,7 +174,7 @@ class TlsStream final : public Stream {
     session_->close();
     const IoBuffer notice = session_->takeOutput();
     if (notice.bytes().empty()) return;
-    (void)kj::runCatchingExceptions([&] { (void)inner_->write(notice.bytes().data(), notice.bytes().size()); });
+    (void)kj::runCatchingExceptions([&] { std::ignore = inner_->write(notice.bytes().data(), notice.bytes().size()); });
   }
 
   Shard& shard_;

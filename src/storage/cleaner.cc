@@ -28,7 +28,7 @@ KeyMap::Hash KeyMap::hashOf(Bytes key) const {
 }
 
 size_t KeyMap::placeOf(const Hash& hash) const {
-  auto at = static_cast<size_t>((static_cast<unsigned __int128>(hash.low) * count_) >> 64);
+  auto at = static_cast<size_t>((static_cast<__uint128_t>(hash.low) * count_) >> 64);
   while (places_[at].offset != 0 && places_[at].hash != hash) {
     if (++at == count_) at = 0;
   }

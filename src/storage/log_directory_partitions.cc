@@ -168,8 +168,10 @@ Co<void> LogDirectory::State::settle(TopicPartition name, RemovalOf removalOf) {
   const std::optional<TopicId> listed =
       catalog.listed().contains(name) ? std::optional(catalog.listed().at(name)) : std::nullopt;
   // As when a log is opened, the list stands in for a damaged partition.metadata.
-  if (listed && owner != listed && shard.files().exists(path(directory)) && !co_await isForeign(name, *listed))
-    owner = listed;
+  if (listed && owner != listed && shard.files().exists(path(directory))) {
+    const bool isOfAnother = co_await isForeign(name, *listed);
+    if (!isOfAnother) owner = listed;
+  }
   Removal how = owner ? removalOf({*owner, name.partition}, owner == listed) : Removal::unproven;
   // A clean stop lists every log. A directory that was put here by hand is not mq's to delete.
   const bool isPutHere =

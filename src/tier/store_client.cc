@@ -67,7 +67,7 @@ Co<Result<Reply>> StoreClient::perform(Request request, Job job) {
     metrics_.tierRequestErrors.add();
     const bool isTemporary = reply.status == plugin::Status::tryAgain;
     const std::string_view advice = reply.message.contains(';') ? ""  // the plugin has given its own
-                                    : isTemporary               ? "; check that the store is reachable and has room"
+                                    : isTemporary ? "; check that the store is reachable and has room"
                                                   : "; check remote.log.storage.url and the store's credentials";
     problem_ = fmt::format("cannot {} {} in {}: {}{}", request.verb, request.key.empty() ? "the objects" : request.key,
                            url(), reply.message, advice);

@@ -11,7 +11,7 @@ import sys
 from support.api import api_node
 from support.pypi import environment_with
 
-SCHEMATHESIS = ["schemathesis==4.32.5", "hypothesis==6.179.0", "jsonschema_rs==0.60.3"]
+SCHEMATHESIS = ["schemathesis==4.32.5", "hypothesis==6.187.2", "jsonschema_rs==0.60.3"]  # the last that it takes
 CHECKS = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance"
 SETTINGS = ["--set", "max.partitions=200", "--set", "offsets.topic.num.partitions=2", "--set", "transaction.state.log.num.partitions=2",
             "--set", "authorizer.class.name=StandardAuthorizer", "--set", "super.users=User:ANONYMOUS", "--set", "group.initial.rebalance.delay.ms=0"]

@@ -17,9 +17,9 @@ OFTEN = ("--set", "log.retention.check.interval.ms=100")
 def installed():
     """The environment of a machine on which only the interface is installed, by its own install rules."""
     scratch = directory()
-    run("meson", "setup", scratch / "build", SDK, "--prefix", scratch / "prefix", environment={"CC": "clang-19"})
+    run("meson", "setup", scratch / "build", SDK, "--prefix", scratch / "prefix")
     run("meson", "install", "-C", scratch / "build")
-    return {"PKG_CONFIG_PATH": str(scratch / "prefix/lib/pkgconfig"), "CC": "clang-19"}
+    return {"PKG_CONFIG_PATH": str(scratch / "prefix/lib/pkgconfig")}
 
 
 def first_record(node, topic):
@@ -142,7 +142,7 @@ def test_folders_and_files_dropped_into_plugins_are_gathered():
     shutil.copy(ROOT / "plugins/meson.build", tree / "plugins")
     shutil.copytree(SDK, tree / "subprojects/mq-plugin")
     (tree / "meson.build").write_text("project('mq', 'c')\nsubproject('mq-plugin')\nsubdir('plugins')\n")
-    run("meson", "setup", "build", cwd=tree, environment={"CC": "clang-19"})
+    run("meson", "setup", "build", cwd=tree)
 
     def gathered():
         run(ROOT / "etc/scripts/gather-plugins", "build", cwd=tree)

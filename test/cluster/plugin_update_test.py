@@ -87,7 +87,7 @@ def test_a_plugin_finds_its_libraries_by_origin():
         for name in "one", "two", "three":
             shutil.copy(compiled("int one(void) { return 1; }"), home / f"lib/lib{name}.so")
         (home / "last.c").write_text(FINDS_LIBRARIES + POLICY)
-        run("clang-19", "-shared", "-fPIC", "-I", SDK / "include", "last.c", "-Llib", "-lone", f"-Wl,{search}", "-o", "last.so", cwd=home)
+        run("gcc", "-shared", "-fPIC", "-I", SDK / "include", "last.c", "-Llib", "-lone", f"-Wl,{search}", "-o", "last.so", cwd=home)
         with Node(*loading(home / "last.so"), OFTEN) as node:
             (home / "last.so").write_bytes(b"")
             check_keeps(node, 4)

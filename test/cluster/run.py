@@ -4,14 +4,10 @@ import collections
 import os
 import sys
 
-DEBIAN_PYTHON = "/usr/bin/python3"
-
 try:
     import pytest
 except ImportError:
-    if sys.executable != DEBIAN_PYTHON and os.path.exists(DEBIAN_PYTHON):
-        os.execv(DEBIAN_PYTHON, [DEBIAN_PYTHON, *sys.argv])
-    sys.exit("The tests need pytest: apt-get install python3-pytest")
+    sys.exit("The tests need pytest: pip install -r test/requirements.txt")
 
 
 class Lines:

@@ -2,6 +2,8 @@
   <!-- Only a list of jars. jvms.py resolves it once for each release, with -Dkafka=VERSION. -->
   <modelVersion>4.0.0</modelVersion>
   <groupId>mq</groupId><artifactId>apache-tests</artifactId><version>0</version><packaging>pom</packaging>
+  <prerequisites><maven>3.10</maven></prerequisites>
+  <properties><maven.compiler.release>25</maven.compiler.release></properties>
   <dependencies>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${kafka}</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${kafka}</version><classifier>test</classifier></dependency>

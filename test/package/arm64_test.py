@@ -16,13 +16,13 @@ from support.node import ROOT
 
 @functools.cache
 def made():
-    """A directory with the unpacked tarball in mq/, and with only the runtimes of C and C++ in system/; the Packages."""
+    """A directory with the unpacked tarball in mq/, and with only glibc in system/; the Packages."""
     scratch = pathlib.Path(tempfile.mkdtemp(prefix="mq-arm64-"))
     atexit.register(shutil.rmtree, scratch)
     packages = Packages(scratch / "packages", "arm64", ROOT / "build-tools/arm64")
     (scratch / "mq").mkdir()
     run("tar", "xf", packages.tarball, "-C", scratch / "mq", "--strip-components=1")
-    run(ROOT / "etc/scripts/sysroot", "arm64", scratch / "system", "libstdc++6")
+    run(ROOT / "etc/scripts/sysroot", "arm64", scratch / "system", "libc6")
     return scratch, packages
 
 

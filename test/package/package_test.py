@@ -164,14 +164,15 @@ def try_the_tarball(root):
 @functools.cache
 def bare_debian(release):
     root = made()[0] / f"bare-{release}"
-    mmdebstrap(release, root, "--variant=extract", "--include=libc6,libstdc++6,busybox")
+    mmdebstrap(release, root, "--variant=extract", "--include=libc6,busybox")
+    assert not list(root.rglob("libstdc++.so*"))
     for name in "bin", "lib", "lib64":
         if not (root / name).exists():
             (root / name).symlink_to(f"usr/{name}")
     return root
 
 
-def test_the_tarball_needs_only_the_runtimes_of_c_and_cpp():
+def test_the_tarball_needs_only_glibc():
     for release in RELEASES[RELEASES.index(OWN_RELEASE):]:
         try_the_tarball(bare_debian(release))
     tree = bare_debian(OWN_RELEASE) / "anywhere"
@@ -183,15 +184,12 @@ def test_the_tarball_needs_only_the_runtimes_of_c_and_cpp():
 
 
 def test_the_tarball_runs_on_glibc_2_34():
-    """With the libstdc++ of GCC 11, as on RHEL 9."""
+    """As on RHEL 9."""
     if OWN_RELEASE != "bookworm" or platform.machine() != "x86_64" or not shutil.which("micromamba"):
         raise unittest.SkipTest("it needs Debian 12 on x86-64, and micromamba, which gets that glibc from conda-forge")
     conda, root = made()[0] / "conda", made()[0] / "old"
-    run("micromamba", "create", "-qy", "-p", conda, "--override-channels", "-c", "conda-forge", "--no-deps",
-        "sysroot_linux-64=2.34", "libstdcxx-ng=11.4", "libgcc-ng=11.4")
+    run("micromamba", "create", "-qy", "-p", conda, "--override-channels", "-c", "conda-forge", "--no-deps", "sysroot_linux-64=2.34")
     shutil.copytree(conda / "x86_64-conda-linux-gnu/sysroot/lib64", root / "lib64")
-    for name in "libstdc++.so.6", "libgcc_s.so.1":
-        shutil.copy(conda / "lib" / name, root / "lib64")
     (root / "bin").mkdir()
     shutil.copy(bare_debian(OWN_RELEASE) / "bin/busybox", root / "bin")
     assert "version 2.34" in chroot(root, "/lib64/libc.so.6")

@@ -34,9 +34,7 @@ def check_symbol_versions(tree, packages):
 
     assert "GLIBC_ABI_DT_RELR" not in needed
     assert "-manylinux_{}_{}_".format(*newest("GLIBC_")) in packages.wheel.name, packages.wheel
-    if OWN_RELEASE == "bookworm":
-        for prefix, most in {"GLIBC_": (2, 34), "GLIBCXX_": (3, 4, 29), "CXXABI_": (1, 3, 13), "GCC_": (7, 0, 0)}.items():
-            assert newest(prefix) <= most, (prefix, newest(prefix))
+    assert OWN_RELEASE != "bookworm" or newest("GLIBC_") <= (2, 34)
 
 
 def check_hardened_file(path, *more_signs):

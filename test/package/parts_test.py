@@ -33,3 +33,12 @@ def test_old_libraries_are_named_at_once():
             pathlib.Path(scratch, f"{name}.pc").write_text(f"Name: {name}\nDescription: old\nVersion: {version}\n")
         said = run("meson", "setup", f"{scratch}/build", ROOT, f"--pkg-config-path={scratch}", code=1)
         assert "too old: kj is 0.8.0, and mq needs 0.9; libuv is 1.43.0, and mq needs 1.44." in said, said
+
+
+def test_an_older_compiler_is_refused():
+    with tempfile.TemporaryDirectory() as scratch:
+        old = pathlib.Path(scratch, "g++")
+        old.write_text("#!/bin/sh\necho 14.2.0\n")
+        old.chmod(0o755)
+        said = run(ROOT / "dev", "build", code=1, env=os.environ | {"PATH": f"{scratch}:{os.environ['PATH']}"})
+        assert "GCC 16" in said and "gxx" in said and "gcc:16" in said and "g++ is 14.2.0" in said, said

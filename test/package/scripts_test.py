@@ -53,14 +53,14 @@ def jobs(files, builds=1, code=0, **environment):
 
 def test_no_more_compilers_start_than_the_memory_holds():
     assert jobs({"sys/fs/cgroup/a/b/memory.max": "max"}) == "16"
-    assert jobs({"proc/meminfo": f"MemAvailable: {8 << 20} kB"}) == "4"
-    assert jobs({"proc/meminfo": f"MemAvailable: {8 << 20} kB"}, builds=2) == "2"
+    assert jobs({"proc/meminfo": f"MemAvailable: {12 << 20} kB"}) == "4"
+    assert jobs({"proc/meminfo": f"MemAvailable: {12 << 20} kB"}, builds=2) == "2"
     assert jobs({"proc/meminfo": "MemAvailable: 1000 kB"}) == "1"
-    assert jobs({"sys/fs/cgroup/a/b/memory.max": 12 * GIB, "sys/fs/cgroup/a/memory.high": 6 * GIB}) == "3"
-    assert jobs({"sys/fs/cgroup/memory.max": 4 * GIB, "proc/self/cgroup": "0::/"}) == "2"
+    assert jobs({"sys/fs/cgroup/a/b/memory.max": 12 * GIB, "sys/fs/cgroup/a/memory.high": 9 * GIB}) == "3"
+    assert jobs({"sys/fs/cgroup/memory.max": 6 * GIB, "proc/self/cgroup": "0::/"}) == "2"
     first_version = {"proc/self/cgroup": "5:cpu:/other\n4:memory:/docker/a\n0::/", "sys/fs/cgroup/memory/other/memory.limit_in_bytes": GIB}
     assert jobs(first_version | {"sys/fs/cgroup/memory/memory.limit_in_bytes": 9223372036854771712}) == "16"
-    assert jobs(first_version | {"sys/fs/cgroup/memory/memory.limit_in_bytes": 5 * GIB}) == "2"
+    assert jobs(first_version | {"sys/fs/cgroup/memory/memory.limit_in_bytes": 7 * GIB}) == "2"
     assert jobs({}, MQ_JOBS="40") == "40"
     assert "MQ_JOBS is '0'" in jobs({}, code=1, MQ_JOBS="0")
 

@@ -23,6 +23,15 @@ def test_a_cluster_of_the_last_release_upgrades():
         subprocess.run([sys.executable, ROOT / "test/cluster/upgrade.py", old, *flags], check=True, timeout=1800)
 
 
+def test_the_plugins_of_the_last_release_load():
+    """They are in C++, and were built with another compiler and an older library."""
+    with DirectoryStore() as store, Node(*store.arguments, f"--set=plugin.dir={built(LAST).parent}/plugins") as node:
+        create(node, "stored", **TIERED)
+        fill(node, "stored", 0, 300)
+        wait_tiered(node, "stored")
+        assert len(node.mq("consume", "stored", "-e", "-f", r"%o\n").stdout.split()) == 300
+
+
 def cluster_of(release, *arguments):
     binary = str(built(release))
     return Quorum(3, *arguments, prepare=lambda _, node: setattr(node, "binary", binary))

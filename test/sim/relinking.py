@@ -26,7 +26,7 @@ class Relinker:
     def compile(self, source: pathlib.Path, unit: pathlib.Path, name: str, flags: list[str]) -> str:
         command = self.commands[unit].partition(" -MD ")[0]
         if flags:  # a precompiled header serves only the flags that it was made with
-            command = re.sub(r" -include-pch \S+", "", command)
+            command = re.sub(r" -include \S*precompiled\.h", "", command)
         output = str(self.scratch / f"{name}.o")
         self.run([*shlex.split(command), *flags, "-w", "-MD", "-MF", output + ".d", "-o", output, "-c", str(source)])
         return output

@@ -21,7 +21,7 @@ def java_program(source):
 
 @functools.cache
 def python_program(source):
-    return [environment_with("routine", ["confluent-kafka==2.16.2", "aiokafka==0.15.0"]) / "bin/python", source]
+    return [environment_with("routine", ["confluent-kafka==2.17.0", "aiokafka==0.15.0"]) / "bin/python", source]
 
 
 @functools.cache

@@ -34,7 +34,7 @@ def compiled(source, language="c"):
     path = directory() / "plugin.so"
     text = directory() / "source"
     text.write_text(source)
-    run("clang-19" if language == "c" else "clang++-19", "-w", "-shared", "-fPIC", "-I", SDK / "include", "-x", language, text, "-o", path)
+    run("gcc" if language == "c" else "g++", "-w", "-shared", "-fPIC", "-I", SDK / "include", "-x", language, text, "-o", path)
     return path
 
 

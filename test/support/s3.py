@@ -37,7 +37,7 @@ from support.node import free_port
 from support.pypi import environment_with
 from support.wire import eventually
 
-MOTO = ["moto[s3]==5.2.7", "flask==3.1.3", "flask-cors==6.1.0"]
+MOTO = ["moto[s3]==5.2.8", "flask==3.1.3", "flask-cors==6.1.0"]
 REGION = "us-east-1"
 
 # No test may use the credentials, files or proxies of the person who runs it, or reach AWS or a metadata service.

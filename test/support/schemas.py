@@ -17,7 +17,7 @@ from support.plugins import directory, run
 from support.pypi import environment_with, import_from
 from support.scripts import import_file
 
-REQUIREMENTS = ["confluent-kafka[avro,json,protobuf]==2.16.2", "fastavro==1.16.0", "protobuf==7.37.1"]
+REQUIREMENTS = ["confluent-kafka[avro,json,protobuf]==2.17.0", "fastavro==1.17.0", "protobuf==7.37.1"]
 
 
 def avro_record(name, /, **fields):

@@ -7,7 +7,7 @@
 clang-tidy checks C and C++, ruff Python, shellcheck shell scripts and ESLint JavaScript.
 mypy checks the Python outside test/, and that of test/support/bench/.
 TypeScript's tsc checks the JSDoc types of the console.
-Tools that Debian lacks are installed into build-tools/, which also holds the cache of clean results.
+ESLint and TypeScript are installed into build-tools/, which also holds the cache of clean results.
 """
 import argparse
 import contextlib
@@ -27,7 +27,6 @@ import lint_cpp
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOOLS = ROOT / "build-tools"
 CONSOLE = pathlib.Path("src/http/console")
-RUFF = "ruff==0.17.8"
 ESLINT = ["eslint@10.17.0", "@eslint/js@10.0.1", "globals@17.16.0"]
 ESLINT_CONFIG = """import js from "@eslint/js";
 import globals from "globals";
@@ -100,14 +99,6 @@ def installed(name, versions, install):
     return folder
 
 
-def ruff_program():
-    def install(folder):
-        subprocess.run([sys.executable, "-m", "pip", "install", "--quiet", "--retries", "10", "--only-binary", ":all:", "--target", folder, RUFF],
-                       check=True, env=os.environ | {"PIP_ROOT_USER_ACTION": "ignore"})
-
-    return installed("ruff", RUFF, install) / "bin/ruff"
-
-
 def eslint_folder():
     def install(folder):
         subprocess.run(["npm", "install", "--silent", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix", folder, *ESLINT], check=True)
@@ -127,7 +118,7 @@ def console_packages():
 
 
 def ruff(paths, root, state):
-    return run([ruff_program(), "check", "--quiet", "--output-format=concise", "--cache-dir", state / "ruff-cache",
+    return run([sys.executable, "-m", "ruff", "check", "--quiet", "--output-format=concise", "--cache-dir", state / "ruff-cache",
                 "--config", root / "ruff.toml", *paths], root)
 
 
@@ -135,7 +126,8 @@ def mypy(paths, root, state):
     """One run for each folder, since scripts of different folders may share a name. They may call the untyped test helpers."""
     problems = []
     for folder in sorted({path.parent for path in paths}):
-        problems += run(["mypy", "--strict", "--allow-untyped-calls", "--no-warn-return-any", "--follow-imports=silent",
+        problems += run([sys.executable, "-m", "mypy", "--python-version=3.15", "--strict",
+                         "--allow-untyped-calls", "--no-warn-return-any", "--follow-imports=silent",
                          "--scripts-are-modules", "--no-error-summary", "--cache-dir", state / "mypy-cache" / folder.relative_to(root),
                          *(path for path in paths if path.parent == folder)], root)
     return problems

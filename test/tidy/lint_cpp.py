@@ -27,6 +27,13 @@ DIAGNOSTIC = re.compile(r"^(?:(\S+?):\d+:\d+: )?(warning|error): ", re.M)
 
 
 @functools.cache
+def gcc_library():
+    """The flag that gives clang the standard library of g++."""
+    runtime = subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True).strip()
+    return f"--gcc-install-dir={pathlib.Path(runtime).resolve().parent}"
+
+
+@functools.cache
 def includes(path):
     return INCLUDE.findall(path.read_text(errors="replace"))
 
@@ -41,6 +48,7 @@ class Target:
         if source.is_file():
             self.sources |= {(source.parent / name).resolve() for name in includes(source) if name.endswith((".cc", ".c"))}
         self.folder = pathlib.PurePath(entry["output"]).parent.parent.parts  # FOLDER/NAME.p/FILE.o
+        self.private = pathlib.PurePath(entry["output"]).parent
         self.command = entry["command"]
         self.source_of = source_of  # output -> source, for every entry
 
@@ -53,9 +61,9 @@ class Target:
             if word == "-isystem":
                 flags.append(word + next(words))
             elif word == "-include":
-                flags.append(f"--include={next(words)}")
-            elif word == "-include-pch":
-                flags.append(f"--include={(self.directory / self.source_of[next(words)]).resolve()}")
+                name = next(words)
+                header = self.source_of.get(f"{name}.gch") or self.source_of.get(f"{self.private}/{name}.gch")
+                flags.append(f"--include={(self.directory / header).resolve() if header else name}")
             elif word.startswith("-I"):
                 # Batches join the flags of several targets, so a folder's link.h must not hide the system's <link.h>.
                 folder = (self.directory / word[2:]).resolve()
@@ -146,7 +154,8 @@ def run_batch(paths, flags, root):
         unit.write_text(text_of(paths))
         names = "|".join(re.escape(path.name) for path in paths)
         result = subprocess.run([TOOL, "--quiet", f"--config-file={root / '.clang-tidy'}", f"--header-filter=({names})$", unit,
-                                 "--", *LEFT_TO_THE_BUILD, *flags], capture_output=True, text=True, env=os.environ | FAST_ALLOCATOR)
+                                 "--", *LEFT_TO_THE_BUILD, gcc_library(), *flags],
+                                capture_output=True, text=True, env=os.environ | FAST_ALLOCATOR)
     findings, errors = {}, []
     starts = list(DIAGNOSTIC.finditer(result.stdout))
     for start, following in zip(starts, [*starts[1:], None]):
@@ -179,7 +188,7 @@ def check(paths, root, build, cache, jobs):
         return [f"{database} is missing: run ./dev check, which configures the build"]
     entries = json.loads(database.read_text())
     source_of = {entry["output"]: entry["file"] for entry in entries}
-    targets = [Target(entry, source_of) for entry in entries if not entry["output"].endswith(".pch")]
+    targets = [Target(entry, source_of) for entry in entries if not entry["output"].endswith(".gch")]
     version = subprocess.run([TOOL, "--version"], capture_output=True, text=True, check=True).stdout
     unchecked, keys = {}, {}
     for path in paths:

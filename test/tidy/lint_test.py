@@ -20,7 +20,7 @@ class Project:
         unity = "src/part/libpart.a.p/part-unity0.cc"
         self.write(f"build/{unity}", f"#include<{root}/src/part/a.cc>\n")
         entry = {"directory": str(root / "build"), "file": unity, "output": f"{unity}.o",
-                 "command": f"clang++-19 -I../src -DFROM_TARGET=1 -std=c++23 -o {unity}.o -c {unity}"}
+                 "command": f"g++ -I../src -DFROM_TARGET=1 -std=c++23 -o {unity}.o -c {unity}"}
         self.write("build/compile_commands.json", json.dumps([entry]))
 
     def write(self, name, text):

@@ -204,9 +204,9 @@ def check_machine(root):
 
 
 def check_format(root):
-    tool = shutil.which("clang-format-19")
+    tool = shutil.which("clang-format-22")
     if not tool:
-        yield "clang-format-19 is not installed"
+        yield "clang-format-22 is not installed"
         return
     files = [str(p) for p in code_files(root, "src", "test", "plugins", "subprojects", "perf")]
     for start in range(0, len(files), 100):

@@ -3,6 +3,8 @@
   <groupId>mq</groupId>
   <artifactId>testcontainers-test</artifactId>
   <version>0</version>
+  <prerequisites><maven>3.10</maven></prerequisites>
+  <properties><maven.compiler.release>25</maven.compiler.release></properties>
   <dependencies>
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-kafka</artifactId><version>2.0.5</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>4.4.0</version></dependency>

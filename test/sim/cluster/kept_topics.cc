@@ -616,7 +616,7 @@ class KeptTopicRun {
       co_await restoreOrFail(R"(,"as":"other")");
       co_await settle();
       int32_t last = -1;
-      for (const auto [offset, sequence] : co_await readSequences(*shard_, addresses(), image().topic(id)->name)) {
+      for (const auto& [offset, sequence] : co_await readSequences(*shard_, addresses(), image().topic(id)->name)) {
         if (std::exchange(last, sequence) >= sequence) violated("kept-producer: sequence {} is stored twice", sequence);
         stored.emplace(offset, sequence);
       }

@@ -125,6 +125,7 @@ TEST_CASE("a record never takes more room than announced") {
     size_t before = builder.plainSizeBytes();
     builder.add(record);
     CHECK(builder.plainSizeBytes() - before <= BatchBuilder::sizeOf(record));
-    CHECK(builder.plainSizeBytes() == builder.build(workspace).size());
+    const size_t expected = builder.plainSizeBytes();
+    CHECK(builder.build(workspace).size() == expected);
   }
 }
