@@ -83,14 +83,6 @@ bool hasOnlyTornWrite(FileSystem& files, const std::string& directory, Offset re
   return readUntilTorn(files, directory + "/" + name, parseFileName(name)->base, recoveryPoint, note) && !hasBatch;
 }
 
-// What markSetAside() has stored. A full disk leaves the file empty.
-OffsetRange readMark(FileSystem& files, const std::string& directory) {
-  const std::string text = files.readFile(fmt::format("{}/{}", directory, kSetAsideFile), 1_KiB);
-  const auto offsetIn = [](std::string_view word) { return Offset(parseNumber(word, INT64_MAX).value_or(0)); };
-  const size_t space = text.find(' ');
-  return {offsetIn(text.substr(0, space)), space == std::string::npos ? Offset(0) : offsetIn(text.substr(space + 1))};
-}
-
 }  // namespace
 
 std::string makeSetAsideDirectory(FileSystem& files, const std::string& dataDirectory, const TopicPartition& name,
@@ -145,6 +137,13 @@ void markSetAside(FileSystem& files, const std::string& directory, OffsetRange s
   files.syncDirectory(directory);
 }
 
+OffsetRange readSetAsideMark(FileSystem& files, const std::string& directory) {
+  const std::string text = files.readFile(fmt::format("{}/{}", directory, kSetAsideFile), 1_KiB);
+  const auto offsetIn = [](std::string_view word) { return Offset(parseNumber(word, INT64_MAX).value_or(0)); };
+  const size_t space = text.find(' ');
+  return {offsetIn(text.substr(0, space)), space == std::string::npos ? Offset(0) : offsetIn(text.substr(space + 1))};
+}
+
 void moveSegmentsAside(FileSystem& files, const std::string& dataDirectory, const TopicPartition& name,
                        OffsetRange offsets, bool isAll) {
   const std::string directory = fmt::format("{}/{}", dataDirectory, name);
@@ -189,7 +188,7 @@ std::optional<SetAsideEnd> readSetAsideEnd(FileSystem& files, const std::string&
     if (file.kind == LogFileKind::log && file.size > 0) segments.push_back(&file);
   }
   if (!topic || segments.empty()) return std::nullopt;
-  const OffsetRange synced = readMark(files, directory);
+  const OffsetRange synced = readSetAsideMark(files, directory);
   const Offset start = std::max(synced.first, segments.front()->base);
   SetAsideEnd end{*topic, start, {kNoLeaderEpoch, start}};
   const auto note = [&end](const record::BatchView& batch) { end.last = {batch.leaderEpoch(), batch.nextOffset()}; };

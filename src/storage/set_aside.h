@@ -26,6 +26,7 @@ void copyAside(FileSystem& files, const File& segment, uint64_t from, uint64_t e
 // Marks a partition directory before its move to quarantine/, unless it has no records. The mark stores `synced`, the
 // log start and the recovery point.
 void markSetAside(FileSystem& files, const std::string& directory, OffsetRange synced);
+OffsetRange readSetAsideMark(FileSystem& files, const std::string& directory);  // zeros if the disk was full
 bool holdsRecords(FileSystem& files, const std::string& directory);
 // For a log that is offline: moves the segments that end within `offsets` aside, and the last one too if `isAll`.
 void moveSegmentsAside(FileSystem& files, const std::string& dataDirectory, const TopicPartition& name,

@@ -161,6 +161,28 @@ def test_a_returning_broker_deletes_its_replaced_copy_only_if_the_leader_has_tho
             assert is_reported(cluster) and len(kept(returned, "unassigned")) == 1
 
 
+def test_a_replaced_copy_gives_no_trimmed_record_back():
+    with Quorum(1, *QUICK, *settings(balance_mode="off", log_restore_window_ms=0), brokers=3) as cluster:
+        place(cluster[2], "t", [2, 3])
+        produce(cluster, 0, 10)
+        backup = cold_backup(cluster, 2)
+        cluster.wait_in_sync("t", WITHIN, replicas=2)
+        produce(cluster, 10, 20)
+        cluster.mq("topic", "trim", "t", "--before", "15", "--yes")
+        assert cluster[3].stop() == 0
+        assert eventually(lambda: cluster.describe("t", cluster[2])[0]["isr"] == [2], WITHIN)
+        cluster[2].stop()
+        restore(cluster[2], backup)
+        cluster[2].start().mq("leader", "elect", "t", "--unclean", "--yes", check=False)
+        set_all(cluster, "balance.mode=repair")
+        assert eventually(lambda: holders(cluster, "t") == {2, 4}, WITHIN), notes(cluster)
+        returned = cluster[3].start()
+        [path] = eventually(lambda: kept(returned, "unassigned"), WITHIN)
+        before = len(cluster.mq("consume", "t", "-e").stdout.split())
+        cluster.mq("quarantine", "restore", path)
+        assert len(cluster.mq("consume", "t", "-e").stdout.split()) == before + 5
+
+
 def test_no_replaced_copy_keeps_health_red():
     """One has a torn end, one has expired under another leader, one loses its topic, one is half deleted, and one sees a restart."""
     topics = ["back", "expired", "gone", "half", "torn"]

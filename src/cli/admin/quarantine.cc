@@ -112,10 +112,9 @@ Offset keptLogStart(FileSystem& files, const std::filesystem::path& path) {
     catalog.load(files, *stderrLogger(LogLevel::error), true);
     return catalog.get(storage::Catalog::logStart, {partition->topic, partition->partition}, {});
   }
-  std::string start;
-  if (files.exists(mark)) start = files.readFile(mark, 1_KiB);
-  if (path.parent_path().parent_path().filename() == "truncated") start = name.substr(0, name.find('-'));
-  return Offset(storage::parseNumber(start, INT64_MAX).value_or(0));
+  if (path.parent_path().parent_path().filename() == "truncated")
+    return Offset(storage::parseNumber(name.substr(0, name.find('-')), INT64_MAX).value_or(0));
+  return files.exists(mark) ? storage::readSetAsideMark(files, path).first : Offset(0);
 }
 
 uint64_t keptBytes(FileSystem& files, const std::string& directory) {
