@@ -34,9 +34,13 @@ Co<void> Disks::State::discardKept(DiskIndex disk, TopicIdPartition id, Removal 
 
 // The entry is durable before the folder gets its name back.
 Co<void> Disks::State::placeKept(TopicIdPartition id) {
-  for (DiskIndex disk = 0; disk < disks.size(); ++disk)  // the folder may be on its way to kept/
-    if (isUsable(*disks[disk]) && disks[disk]->directory->heldKept->ids.contains(id))
-      co_await disks[disk]->directory->holdKept(id);
+  for (DiskIndex disk = 0; disk < disks.size(); ++disk) {  // the folder may be on its way to kept/
+    if (!isUsable(*disks[disk])) continue;
+    LogDirectory::State& directory = *disks[disk]->directory;
+    if (!directory.heldKept->ids.contains(id)) continue;
+    co_await directory.failureSignal.unlessRaised(directory.holdKept(id).ignoreResult()).catch_([](kj::Exception&&) {
+    });  // the disk has failed and said so, or the node stops
+  }
   const DiskParts* keeper = keeperOf(id);
   if (keeper == nullptr) co_return;
   if (find(table.replica(id).disk) == nullptr && keeper->directory->kept.at(id).hasFiles)
