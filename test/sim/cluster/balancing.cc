@@ -53,7 +53,7 @@ class BalancingRun {
                                     {"log.segment.delete.delay.ms", "0"},
                                     {"log.restore.window.ms", "0"},
                                     {"log.journal.bytes", "65536"},
-                                    {"disk.reserve.bytes", "0"}};
+                                    {"disk.reserve.bytes", "131072"}};
       if (id == strictNode) settings["balance.mode"] = "repair";
       if (id > voters_) {
         settings["listeners"] = broker.node.host() + ":9092";
