@@ -35,9 +35,11 @@ bool isCut(const Transaction& transaction, const metadata::Image& image) {
     if (same && same->restoredEpoch() != added.restoredEpoch) return true;
     if (holder) return holder->id != added.id && (kept || holder->wasRestored());
     const auto isLaterNamesake = [&](const auto& other) {
-      return other.second->topic->name == kept->topic->name && other.second->deleted > kept->deleted;
+      const metadata::KeptTopic& namesake = *other.second;
+      if (!kept) return namesake.topic->name == name;
+      return namesake.topic->name == kept->topic->name && namesake.deleted > kept->deleted;
     };
-    return kept && std::ranges::any_of(image.keptTopics(), isLaterNamesake);
+    return (kept || !same) && std::ranges::any_of(image.keptTopics(), isLaterNamesake);
   });
 }
 

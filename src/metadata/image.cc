@@ -39,7 +39,8 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->away = toNodes(from.away);
   partition->substitutes = toNodes(from.substitutes);
   partition->restoredEpoch = LeaderEpoch(from.restoredEpoch);
-  for (const int64_t producer : from.committers) partition->committers.emplace_back(producer);
+  for (size_t i = 0; i + 1 < from.commits.size(); i += 2)
+    partition->commits.push_back({ProducerId(from.commits[i]), Offset(from.commits[i + 1])});
   partition->moveGoal =
       static_cast<MoveGoal>(std::clamp<int8_t>(from.moveGoal, 0, std::to_underlying(MoveGoal::spread)));
   const std::vector<int64_t>& cuts = from.cutHidden;
@@ -581,7 +582,8 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.absentDirectories = encodeAbsentDirectories(from.absentDirectories);
   record.away = toNumbers(from.away);
   record.restoredEpoch = from.restoredEpoch.value();
-  for (const ProducerId producer : from.committers) record.committers.push_back(producer.value());
+  for (const auto& [producer, first] : from.commits)
+    record.commits.insert(record.commits.end(), {producer.value(), first.value()});
   for (const auto& [first, records] : from.cutHidden)
     record.cutHidden.insert(record.cutHidden.end(), {first.value(), records.to.value(), records.epoch.value()});
   return record;

@@ -57,7 +57,13 @@ struct Partition {
   MoveGoal moveGoal = MoveGoal::none;     // of the reassignment under way
   // Replicas that the controller has put into a rack that the partition had already. It moves them out again.
   std::vector<NodeId> substitutes = {};
-  std::vector<ProducerId> committers = {};  // those of KeptTopic at the last restore
+  // The transactions that were open in the log at the last restore, and had committed (KeptTopic::committers).
+  struct Commit {
+    ProducerId producer;
+    Offset first;
+    friend bool operator==(const Commit&, const Commit&) = default;
+  };
+  std::vector<Commit> commits = {};
 
   bool isAway(NodeId node) const { return std::find(away.begin(), away.end(), node) != away.end(); }
   // Those that are being added do not count: a reassignment changes it only when all its replicas are in sync.

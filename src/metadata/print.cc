@@ -44,7 +44,7 @@ std::string printPartition(const Partition& p) {
   if (p.moveGoal != MoveGoal::none) text += fmt::format(" moveGoal={}", nameOf(p.moveGoal));
   if (!p.substitutes.empty()) text += " substitutes=" + numbers(p.substitutes);
   if (p.restoredEpoch > LeaderEpoch(0)) text += fmt::format(" restoredEpoch={}", p.restoredEpoch);
-  for (const ProducerId producer : p.committers) text += fmt::format(" committer={}", producer);
+  for (const auto& [producer, first] : p.commits) text += fmt::format(" commit={}@{}", producer, first);
   return text;
 }
 

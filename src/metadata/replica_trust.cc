@@ -55,7 +55,7 @@ std::vector<NodeId> candidatesOf(const Partition& partition) {
 }
 
 void markDiverged(Partition& partition) {
-  partition.committers.clear();  // in a shorter log, their open transactions may be earlier ones that were aborted
+  partition.commits.clear();  // in a diverged log, another transaction of the producer may begin at that offset
   for (const NodeId node : partition.replicas)
     if (std::ranges::count(partition.diverged, node) == 0) partition.diverged.push_back(node);
 }

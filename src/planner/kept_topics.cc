@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "balance/placement.h"
 #include "base/wording.h"
@@ -202,16 +203,18 @@ std::optional<metadata::Retention> formerRetentionOf(const metadata::KeptTopic& 
 }
 
 // In an incomplete copy, the open transaction of a committer may be an earlier one that was aborted. The number is
-// limited because every election writes these lists again.
+// limited because every election writes these lists again. The markers of an earlier restore may still be missing.
 void takeCommits(std::vector<RestoredPartition>& partitions, const metadata::KeptTopic& kept) {
   constexpr size_t kCommitsMax = 20'000;
   const std::set<ProducerId> committers(kept.committers.begin(), kept.committers.end());
   size_t taken = 0;
-  for (RestoredPartition& partition : partitions) {
+  for (const auto& [partition, former] : std::views::zip(partitions, kept.topic->partitions)) {
     if (!partition.missing.empty()) continue;
     for (const KeptCopy::Transaction& open : std::exchange(partition.aborted, {})) {
-      if (committers.contains(open.producer) && ++taken <= kCommitsMax)
-        partition.state.committers.push_back(open.producer);
+      const metadata::Partition::Commit commit{open.producer, open.first};
+      const bool hasCommitted = committers.contains(open.producer) || std::ranges::contains(former->commits, commit);
+      if (hasCommitted && ++taken <= kCommitsMax)
+        partition.state.commits.push_back(commit);
       else
         partition.aborted.push_back(open);
     }

@@ -68,7 +68,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   adding_ = assignment.adding;
   isBalancing_ = assignment.moveGoal != metadata::MoveGoal::none;
   restoredEpoch_ = assignment.restoredEpoch;
-  committers_ = assignment.committers;
+  commits_ = assignment.commits;
   hidden_.setCuts(assignment.cutHidden);
   // A follower that is no longer in sync or eligible is checked for a missed recall at its next fetch.
   const bool rechecks = asLeader_.setEligible(assignment) && wasLeader && tierHead()->sequence > 0;

@@ -432,7 +432,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   NodeId leader_ = kNoNode;
   LeaderEpoch leaderEpoch_ = kNoLeaderEpoch;
   LeaderEpoch restoredEpoch_{0};  // see metadata::Partition, also for the next
-  std::vector<ProducerId> committers_;
+  std::vector<metadata::Partition::Commit> commits_;
   std::vector<NodeId> replicas_;
   std::vector<NodeId> adding_;
   bool isBalancing_ = false;

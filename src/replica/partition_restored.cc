@@ -18,7 +18,8 @@ void Partition::endTransactionsOfDeletion() {
   const auto hasFailed = std::make_shared<bool>(false);
   for (const storage::ProducerView& producer : log_->producers()) {
     if (producer.transactionStart < Offset(0) || producer.transactionStart >= restoredEnd) continue;
-    const bool commits = std::ranges::count(committers_, producer.id) > 0;
+    const bool commits =
+        std::ranges::contains(commits_, metadata::Partition::Commit{producer.id, producer.transactionStart});
     if (!commits) {
       shard_.log().warning("transaction-aborted",
                            "{}: aborting the transaction of producer {} from offset {}, which was open when the topic "

@@ -2,11 +2,13 @@
 import os
 import shutil
 import signal
+import threading
 import time
 
 import pytest
 
 from support.api_users import cluster_with_users, connect
+from support.backups import cold_backup, restore
 from support.disk_clusters import SMALL
 from support.disks import Disks, disk_node
 from support.moved_clock import MovedClock
@@ -197,6 +199,63 @@ def test_a_shorter_copy_does_not_take_an_aborted_transaction_for_the_committed_o
             node.mq("leader", "elect", "t", "--unclean", "--yes")
         assert eventually(lambda: follower.mq("consume", "t", "-e", check=False).returncode == 0, WITHIN)
         assert eventually(lambda: settled(follower, [("t", 0)]), WITHIN) and visible(follower, "t", 0) == []
+
+
+def test_a_backup_of_a_sole_replica_does_not_take_an_aborted_transaction_for_the_committed_one():
+    with Quorum(1, *FAST) as cluster:
+        node = cluster[1]
+        producer = Producer(node, "x", 600_000).init()
+        broker = cluster.add(2)
+        place(node, "t", [2])
+        assert producer.add("t", [0]) == 0 and write_at(broker, producer, b"aborted")
+        backup = cold_backup(cluster, 2)
+        assert producer.end(False) == 0
+        assert producer.add("t", [0]) == 0 and write_at(broker, producer, b"committed")
+        node.mq("topic", "delete", "t", "--yes")
+        assert producer.end(True) == 0
+        node.mq("topic", "restore", "t")
+        broker.stop()
+        restore(broker, backup)
+        broker.start()
+        assert eventually(lambda: broker.mq("consume", "t", "-e", check=False).returncode == 0 and settled(broker, [("t", 0)]), WITHIN)
+        assert visible(broker, "t", 0) == []
+
+
+def test_a_commit_outlives_a_second_deletion_before_its_markers():
+    partitions = list(range(20))
+    with Node(*FAST) as node:
+        node.mq("topic", "create", "t", "-p", "20")
+        producer = Producer(node, "x").init()
+        assert producer.add("t", partitions) == 0 and all(producer.write("t", index, [b"paid"]) == 0 for index in partitions)
+        node.mq("topic", "delete", "t", "--yes")
+        assert producer.end(True) == 0
+
+        def delete_at_once():
+            with Reader(node) as client:
+                end = time.monotonic() + WITHIN
+                while client.delete_topic("t") != 0 and time.monotonic() < end:
+                    pass
+
+        deleting = threading.Thread(target=delete_at_once)
+        deleting.start()
+        node.mq("topic", "restore", "t", check=False)
+        deleting.join()
+        node.mq("topic", "restore", "t")
+        assert eventually(lambda: settled(node, [("t", index) for index in partitions]), WITHIN)
+        assert [visible(node, "t", index) for index in partitions] == [[b"paid"]] * 20
+
+
+def test_a_transaction_in_an_erased_topic_and_its_kept_namesake_cannot_commit():
+    with Node(*FAST) as node:
+        node.mq("topic", "create", "t")
+        producer = Producer(node, "x").init()
+        assert producer.add("t", [0]) == 0
+        node.mq("topic", "delete", "t", "--yes")
+        node.mq("topic", "erase-deleted", "t", "--yes")
+        node.mq("topic", "create", "t")
+        assert producer.add("t", [0]) == 0 and producer.write("t", 0, [b"debit"]) == 0
+        node.mq("topic", "delete", "t", "--yes")
+        assert producer.end(True) != 0 and producer.end(False) == 0
 
 
 def test_a_transaction_in_two_deleted_topics_of_one_name_cannot_commit():

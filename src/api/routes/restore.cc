@@ -367,7 +367,7 @@ Reply restoreKeptTopic(Call& call, TopicId id) {
     if (!doubt.empty()) result["warnings"].push_back(doubt);
     const bool aborts = std::ranges::any_of(plan.partitions, [](const auto& one) { return !one.aborted.empty(); });
     const bool hasCommits =
-        std::ranges::any_of(plan.partitions, [](const auto& one) { return !one.state.committers.empty(); });
+        std::ranges::any_of(plan.partitions, [](const auto& one) { return !one.state.commits.empty(); });
     const bool isEarly = aborts && !commits.areDone;
     if (isEarly) result["warnings"].push_back(kStillCommitting);
     if (hasCommits && !commits.older.empty()) {
