@@ -393,6 +393,20 @@ def test_a_kept_copy_that_may_be_the_last_one_is_set_aside():
         assert eventually(lambda: any(b"precious" in path.read_bytes() for path in holder.data.glob("quarantine/*/*.log")), WITHIN)
 
 
+def test_a_broker_that_has_missed_a_deletion_and_a_new_name_keeps_its_files():
+    with Quorum(1, *FAST, brokers=2) as cluster:
+        place(cluster[2], "t", [2, 3], min_insync_replicas=1)
+        cluster.mq("produce", "t", input="a\n")
+        assert cluster[3].stop() == 0
+        [segment] = cluster[3].data.glob("t-0/*.log")
+        (cluster[3].base / "segment").hardlink_to(segment)
+        cluster.mq("topic", "delete", "t", "--yes")
+        cluster.mq("topic", "restore", "t", "--as", "back")
+        cluster[3].start()
+        cluster.wait_in_sync("back", WITHIN, replicas=2)
+        assert (cluster[3].data / "back-0" / segment.name).samefile(cluster[3].base / "segment")
+
+
 def test_a_single_node_keeps_a_topic_whose_name_was_taken_before_its_files_had_moved():
     with Node(*FAST) as node:
         node.mq("topic", "create", "t")

@@ -30,14 +30,18 @@ FAULTS = {
     "an erasure leaves the journal": (LEFTOVERS, "if (journal) journal->eraseAtNextCheckpoint();", ""),
     "an erasure conceals the quarantine": (LEFTOVERS, "found.push_back({Leftover::Kind::quarantine, path});", "{}"),
     "an erasure does not wait for the objects": ("src/api/erasure.cc", "row.second.name == deletedTopic;", "false;"),
-    "a broker that was down misses the new name": ("src/storage/disks/kept.cc", "!name.empty() && name != log.name.topic", "name == \"\\n\""),
+    "processes: a broker that was down misses the new name": (
+        "src/storage/disks/kept.cc", "!name.empty() && name != log.name.topic", "name == \"\\n\""),
     "erased folders stay": ("src/broker/kept_logs.cc", ": image.keptTopic(id.topic) != nullptr;", ": true;"),
 }
 
-TARGETS = ["test/sim/cluster/mq_sim"]
+TARGETS = ["test/sim/cluster/mq_sim", "mq"]
 
 
 def hunt(directory: str, seeds: int) -> list[str]:
+    if planting.planted_name(FAULTS).startswith("processes"):  # the replica would be copied anew, which breaks no promise
+        return planting.broken_processes(directory, "test/cluster/undo_topics_test.py",
+                                         "test_a_broker_that_has_missed_a_deletion_and_a_new_name_keeps_its_files")
     ran = planting.run([str(pathlib.Path(directory).resolve() / TARGETS[0]), "--kept", "--runs", str(seeds)], timeout=3600)
     if broken := re.search(r"seed (\d+): BROKEN: (.*)", ran.stdout):
         return [f"seed {broken[1]} ({broken[2][:110]})"]

@@ -493,8 +493,29 @@ class KeptTopicRun {
     }
   }
 
+  // As a damaged replica leaves its files.
+  void copyToQuarantine(Broker& holder) {
+    const auto files = holder.node.disk().mount(std::make_shared<bool>(false), 0);
+    for (const std::string& root : holder.directories()) {
+      if (!files->exists(root + "/kept")) continue;
+      for (const DirectoryEntry& folder : files->list(root + "/kept")) {
+        if (!folder.name.starts_with(fmt::format("{}-0.", doomed_.id))) continue;
+        const std::string from = root + "/kept/" + folder.name,
+                          to = fmt::format("{}/quarantine/{}-0", root, doomed_.name);
+        files->makeDirectory(to);
+        for (const DirectoryEntry& file : files->list(from))
+          files->replaceFile(to + "/" + file.name, files->readFile(from + "/" + file.name, 1_GiB));
+        ++marks["kept-copy-set-aside"];
+      }
+    }
+  }
+
   Co<void> erase(const KeyedWriter& writer) {
     if (voters_ > 1) co_await fleet_.ensureServing();
+    if (wasCalm_ && random_.chance(1, 2)) {
+      co_await world.sleep(1s);
+      copyToQuarantine(*fleet_.shuffled().front());
+    }
     const bool expires = random_.chance(1, 3);
     if (expires) co_await setWindow("1000");
     kj::Promise<void> fault = trouble();
