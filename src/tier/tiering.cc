@@ -152,8 +152,15 @@ kj::Promise<Result<void>> Tiering::moveStart(replica::Partition& partition, Offs
 }
 
 kj::Promise<bool> Tiering::hasLostRecords(replica::Partition& partition, Offset start) {
-  return kj::Promise<Result<bool>>(isLostBefore(store_, *partition.tierHead(), start))
-      .then([](const Result<bool>& isLost) { return isLost.value_or(false); }, [](kj::Exception&&) { return false; });
+  const metadata::TierHeadRef head = partition.tierHead();
+  auto confirm = [this, replica = partition.shared_from_this(), head, start](const Result<bool>& isLost) {
+    // An upload or a compaction may have replaced what seemed lost.
+    const bool isStale = isLost.value_or(false) && replica->tierHead()->manifest != head->manifest;
+    return isStale ? hasLostRecords(*replica, start) : kj::Promise<bool>(isLost.value_or(false));
+  };
+  return kj::Promise<Result<bool>>(isLostBefore(store_, *head, start))
+      .then(kj::mv(confirm))
+      .catch_([](kj::Exception&&) { return false; });
 }
 
 Offset Tiering::retainedStart(const replica::Partition& partition) const {

@@ -32,7 +32,8 @@ FAULTS = {
     "an erasure leaves the cache of tiered records": (ERASURE, "if (tier::Tiering* tiering = context.tieringOf(shard))",
                                                       "if (tier::Tiering* tiering = nullptr)"),
     "a diverged replica sets hidden records aside": (PLANNER, "partition.cutHidden.push_back({asked.epochEnd, records});", "{}"),
-    "a manifest drops hidden objects": ("src/tier/tiered_partition.cc", "dropBelow(next, partition_->storedStart());", "dropBelow(next, partition_->logStart());"),
+    "a manifest drops hidden objects": ("src/tier/tiered_partition.cc", "dropBelow(next, partition_->storedStart());",
+                                        "dropBelow(next, metadata::StoredStart(partition_->logStart()));"),
 }
 
 TARGETS = ["test/sim/cluster/mq_sim"]
