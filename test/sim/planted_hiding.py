@@ -25,7 +25,8 @@ FAULTS = {
     "one trim too many is kept": (PLANNER, "keptEnds.size() > metadata::kTrimsKept", "keptEnds.size() > metadata::kTrimsKept + 1"),
     "one trim too few is kept": (PLANNER, "keptEnds.size() > metadata::kTrimsKept", "keptEnds.size() >= metadata::kTrimsKept"),
     "a restored topic forgets its former retention": ("src/planner/kept_topics.cc", "if (plan->formerRetention) {", "if (false) {"),
-    "compaction joins hidden segments with later ones": ("src/storage/log_clean.cc", "log_.start.hiddenEnd();\n", "Offset(0);\n"),
+    "compaction joins hidden segments with later ones": (  # past both guards
+        "src/storage/log_clean.cc", "plan.hiddenEnd = log_.start.hiddenEnd();", "log_.start.setHiddenEnd(Offset(0));"),
     "an upload joins hidden records with later ones": ("src/tier/upload.cc", "segment.hiddenEnd = manifest.hiddenEnd;", ""),
     "an erasure conceals a file that also has later records": (ERASURE, "erased.mixed.push_back(offsets);", "{}"),
     "an erasure does not wait for the store": (ERASURE, "tiered == nullptr || !tiered->hasRemovedBelow(below);", "false;"),

@@ -300,7 +300,8 @@ class HidingRun {
     const uint64_t crashes = random_.below(3);
     if (crashes > 0) fleet_.takeDown(leader, random_.chance(1, 2));
     if (crashes > 1) fleet_.takeDown(brokerOf(successor), random_.chance(1, 2));
-    co_await world.sleep(100ms);
+    // After a short outage, the proposal to hide the records still arrives.
+    co_await world.sleep(random_.chance(1, 2) ? Duration(100ms) : 40s);
     fleet_.start(*fleet_.brokers[0]);
     if (crashes == 1 && std::ranges::count(assignment().isr, successor) > 0)
       co_await await("in-sync-again", "a new leader", [&] { return assignment().leader == successor; });
