@@ -22,8 +22,9 @@ foreach file : cluster_files
   name = file.replace('_test.py', '')
   suites = ['cluster'] + (name in cluster_quick ? ['quick'] : []) + (name in cluster_threads ? ['threads'] : [])
   suites += name == 'console_types' ? ['quick', 'generated'] : []  # `./dev test --update` runs that suite
+  depends = cluster_depends + (name == 'power_cuts' ? [capped_disk] : [])
   test('cluster ' + name, python, args: files('run.py', file), suite: suites,
-    env: cluster_env, depends: cluster_depends, timeout: 600, is_parallel: name not in cluster_alone,
+    env: cluster_env, depends: depends, timeout: 600, is_parallel: name not in cluster_alone,
     priority: name in cluster_alone ? -2 : -1)
   # A test that sets its own number of shards keeps it.
   test('32 shards ' + name, python, args: files('run.py', file), suite: name in cluster_many_shards ? 'cluster' : 'long',
