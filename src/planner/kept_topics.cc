@@ -23,7 +23,8 @@ class PartitionRestorer {
 
   // `loads` counts the replicas of each broker, with those that earlier partitions have placed anew.
   PartitionRestorer(const metadata::Image& image, const metadata::KeptTopic& kept, int32_t index, Copies copies,
-                    const std::set<NodeId>& reporters, std::map<NodeId, int64_t>& loads)
+                    const std::set<NodeId>& reporters, const std::set<ProducerId>& committers,
+                    std::map<NodeId, int64_t>& loads)
       : image_(image),
         former_(*kept.topic->partition(index)),
         head_(kept.tierHeads.contains(index) ? *kept.tierHeads.at(index) : metadata::TierHead()),
@@ -31,6 +32,7 @@ class PartitionRestorer {
         candidates_(candidatesOf(former_)),
         copies_(std::move(copies)),
         reporters_(reporters),
+        committers_(committers),
         loads_(loads) {}
 
   RestoredPartition run() {
@@ -44,7 +46,14 @@ class PartitionRestorer {
     restored.start = copy != nullptr && head_.isEmpty() ? std::max(copy->start, head_.start) : head_.start;
     if (hidden_) restored.start = std::clamp(hidden_->start, restored.start, restored.end);
     restored.localStart = copy != nullptr && copy->end >= tieredEnd ? std::min(copy->start, tieredEnd) : tieredEnd;
-    if (copy != nullptr) restored.aborted = copy->transactions;
+    // In an incomplete copy, the open transaction of a committer may be an earlier one that was aborted.
+    for (const KeptCopy::Transaction& open :
+         copy != nullptr ? std::span(copy->transactions) : std::span<const KeptCopy::Transaction>()) {
+      if (isComplete && hasCommitted(*copy, open))
+        restored.state.commits.push_back({open.producer, open.first});
+      else
+        restored.aborted.push_back(open);
+    }
     if (!isComplete) restored.missing = describeMissing(copy, restored.end);
 
     // The leader is in sync alone, because an election among the copies could choose a shorter one.
@@ -65,6 +74,17 @@ class PartitionRestorer {
   }
 
  private:
+  // A transaction is still open from an earlier deletion if the topic was deleted again before the markers of that
+  // restore. They come before any other batch, so the log then has no later epoch than the restore's.
+  bool hasCommitted(const KeptCopy& copy, const KeptCopy::Transaction& open) const {
+    const bool isOfEarlierDeletion = copy.lastEpoch < former_.restoredEpoch ||
+                                     (copy.lastEpoch == former_.restoredEpoch && copy.start < copy.lastEpochStart &&
+                                      open.first < copy.lastEpochStart);
+    return isOfEarlierDeletion
+               ? std::ranges::contains(former_.commits, metadata::Partition::Commit{open.producer, open.first})
+               : committers_.contains(open.producer);
+  }
+
   const KeptCopy* copyOf(NodeId node) const { return copies_.contains(node) ? copies_.at(node) : nullptr; }
   bool isWholeCandidate(NodeId node) const {
     return copyOf(node) != nullptr && copyOf(node)->isWhole() && std::ranges::count(candidates_, node) > 0;
@@ -176,6 +196,7 @@ class PartitionRestorer {
   const std::vector<NodeId> candidates_;
   const Copies copies_;
   const std::set<NodeId>& reporters_;
+  const std::set<ProducerId>& committers_;
   std::map<NodeId, int64_t>& loads_;
 };
 
@@ -202,22 +223,15 @@ std::optional<metadata::Retention> formerRetentionOf(const metadata::KeptTopic& 
   return former != present ? std::optional(former) : std::nullopt;
 }
 
-// In an incomplete copy, the open transaction of a committer may be an earlier one that was aborted. The number is
-// limited because every election writes these lists again. The markers of an earlier restore may still be missing.
-void takeCommits(std::vector<RestoredPartition>& partitions, const metadata::KeptTopic& kept) {
-  constexpr size_t kCommitsMax = 20'000;
-  const std::set<ProducerId> committers(kept.committers.begin(), kept.committers.end());
-  size_t taken = 0;
-  for (const auto& [partition, former] : std::views::zip(partitions, kept.topic->partitions)) {
-    if (!partition.missing.empty()) continue;
-    for (const KeptCopy::Transaction& open : std::exchange(partition.aborted, {})) {
-      const metadata::Partition::Commit commit{open.producer, open.first};
-      const bool hasCommitted = committers.contains(open.producer) || std::ranges::contains(former->commits, commit);
-      if (hasCommitted && ++taken <= kCommitsMax)
-        partition.state.commits.push_back(commit);
-      else
-        partition.aborted.push_back(open);
-    }
+// Every election writes the lists of commits again.
+void limitCommits(std::vector<RestoredPartition>& partitions) {
+  size_t left = 20'000;
+  for (RestoredPartition& partition : partitions) {
+    auto& commits = partition.state.commits;
+    for (const auto& [producer, first] : commits | std::views::drop(left))
+      partition.aborted.push_back({producer, first});
+    commits.resize(std::min(commits.size(), left));
+    left -= commits.size();
   }
 }
 
@@ -305,13 +319,15 @@ Result<RestorePlan> planTopicRestore(const metadata::Image& present, const confi
   if (std::ranges::all_of(
           loads, [&](const auto& row) { return elections::mayLead(image, row.first) == elections::MayLead::no; }))
     return failure(Error::brokerNotAvailable, "No broker can lead the partitions of {}.", plan.name);
+  const std::set<ProducerId> committers(kept->committers.begin(), kept->committers.end());
   std::vector<std::vector<NodeId>> placed;
   for (int32_t index = 0; index < kept->topic->partitionCount(); ++index) {
-    plan.partitions.push_back(PartitionRestorer(image, *kept, index, std::move(copies[index]), reporters, loads).run());
+    plan.partitions.push_back(
+        PartitionRestorer(image, *kept, index, std::move(copies[index]), reporters, committers, loads).run());
     placed.push_back(plan.partitions.back().state.replicas);
   }
   if (Result<void> fits = balance::Placement(image, settings.partitionsMax).take(placed); !fits) return fits.failure();
-  takeCommits(plan.partitions, *kept);
+  limitCommits(plan.partitions);
   for (const auto& [id, other] : image.keptTopics())
     if (id != request.id && other->topic->name == plan.name) raiseEpochs(plan.partitions, *other->topic);
   return plan;

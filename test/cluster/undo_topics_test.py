@@ -9,7 +9,7 @@ import pytest
 
 from support.api_users import cluster_with_users, connect
 from support.backups import cold_backup, restore
-from support.disk_clusters import SMALL
+from support.disk_clusters import SMALL, two_brokers
 from support.disks import Disks, disk_node
 from support.moved_clock import MovedClock
 from support.node import Node
@@ -221,6 +221,54 @@ def test_a_backup_of_a_sole_replica_does_not_take_an_aborted_transaction_for_the
         assert visible(broker, "t", 0) == []
 
 
+def test_a_commit_that_a_backup_has_lost_does_not_count_for_the_next_transaction_at_its_offset():
+    with Quorum(1, *FAST) as cluster:
+        node = cluster[1]
+        producer = Producer(node, "x", 600_000).init()
+        broker = cluster.add(2)
+        place(node, "t", [2])
+        node.mq("produce", "t", input="plain\n")
+        backup = cold_backup(cluster, 2)
+        for commits in True, False:
+            assert producer.add("t", [0]) == 0 and write_at(broker, producer, b"in a transaction")
+            node.mq("topic", "delete", "t", "--yes")
+            assert producer.end(commits) == 0
+            node.mq("topic", "restore", "t")
+            if commits:
+                broker.stop()
+                restore(broker, backup)
+                broker.start()
+                producer.init()
+        assert eventually(lambda: settled(broker, [("t", 0)]), WITHIN)
+        assert visible(broker, "t", 0) == [b"plain"]
+
+
+def test_the_next_commit_does_not_count_for_a_transaction_that_a_restore_has_yet_to_abort():
+    partitions = list(range(20))
+    with Node(*FAST) as node:
+        node.mq("topic", "create", "t", "-p", "20")
+        producer = Producer(node, "x").init()
+        assert producer.add("t", partitions) == 0 and all(producer.write("t", index, [b"aborted"]) == 0 for index in partitions)
+        node.mq("topic", "delete", "t", "--yes")
+        assert producer.end(False) == 0
+
+        def begin_and_delete():
+            with Reader(node) as client:
+                end = time.monotonic() + WITHIN
+                while producer.add("t", [0]) != 0 and time.monotonic() < end:
+                    pass
+                client.delete_topic("t")
+
+        deleting = threading.Thread(target=begin_and_delete)
+        deleting.start()
+        node.mq("topic", "restore", "t", check=False)
+        deleting.join()
+        assert producer.end(True) == 0
+        node.mq("topic", "restore", "t")
+        assert eventually(lambda: settled(node, [("t", index) for index in partitions]), WITHIN)
+        assert [visible(node, "t", index) for index in partitions] == [[]] * 20
+
+
 def test_a_commit_outlives_a_second_deletion_before_its_markers():
     partitions = list(range(20))
     with Node(*FAST) as node:
@@ -391,6 +439,35 @@ def test_a_kept_copy_that_may_be_the_last_one_is_set_aside():
         leader.stop()
         holder.start()
         assert eventually(lambda: any(b"precious" in path.read_bytes() for path in holder.data.glob("quarantine/*/*.log")), WITHIN)
+
+
+def test_a_leader_whose_disk_fails_during_the_restore_does_not_lead_with_an_empty_log():
+    with two_brokers(2, "--set=balance.mode=off") as cluster:
+        leader, follower = cluster[3], cluster[2]
+        for topic in "tuv":
+            place(follower, topic, [3, 2])
+            follower.mq("produce", topic, input="a\n")
+            cluster.wait_in_sync(topic, WITHIN, replicas=2)
+            if (disk := leader.disks.holding(f"{topic}-0")).index == 1:
+                break
+        slow = follower.disks.holding(f"{topic}-0")
+        follower.mq("topic", "delete", topic, "--yes")
+        assert eventually(lambda: all(list(each.files.glob("kept/*-0.*")) for each in (disk, slow)), WITHIN)
+        time.sleep(0.5)  # for the syncs of the renames
+        slow.hang()  # the restore waits for the follower's report
+        try:
+            restoring = threading.Thread(target=lambda: follower.mq("topic", "restore", topic, check=False))
+            restoring.start()
+            time.sleep(1.2)
+            disk.fail()
+            assert eventually(lambda: leader.disks.row(disk).get("state") == "failed", WITHIN)
+        finally:
+            slow.repair()
+        restoring.join()
+        disk.repair()
+        leader.stop()
+        leader.start()
+        assert eventually(lambda: follower.mq("consume", topic, "-e", check=False).stdout == "a\n", WITHIN), leader.log()
 
 
 def test_a_broker_that_has_missed_a_deletion_and_a_new_name_keeps_its_files():

@@ -42,6 +42,9 @@ Co<void> Disks::State::placeKept(TopicIdPartition id) {
     });  // the disk has failed and said so, or the node stops
   }
   const DiskParts* keeper = keeperOf(id);
+  // The restore may count on a folder whose disk has failed since. The replica is then away, and not a new one.
+  for (const auto& disk : disks)
+    if (keeper == nullptr && disk->isLoaded && disk->directory->kept.contains(id)) keeper = disk.get();
   if (keeper == nullptr) co_return;
   if (find(table.replica(id).disk) == nullptr && keeper->directory->kept.at(id).hasFiles)
     table.setReplica(id, {.disk = keeper->id});
