@@ -23,7 +23,7 @@ FAULTS = {
     "seeds: off cancels nothing": (ROUND, "if (isAllowed && why.empty())", "if (why.empty())"),
     "seeds: a drained broker is a target": (ROUND, "!broker.isSpared && broker.isSettled", "broker.isSettled"),
     "seeds: a move loses a rack": (LAYOUT, "return rackOf(move.from) == rackOf(move.to) ||", "return move.from != move.to ||"),
-    "seeds: a survivor is filled": (LAYOUT, "return fitsOnDisk && !isAbove(node, percent, partition.bytes);", "return fitsOnDisk || percent > 0;"),
+    "unit: a survivor is filled": (LAYOUT, "return fitsOnDisk && !isAbove(node, percent, partition.bytes);", "return fitsOnDisk || percent > 0;"),
     "seeds: a runaway topic spreads": (ROUND, "partition.bytes + gainOf(partition) +", "partition.bytes +"),
     "seeds: a rack stays lost": (ROUND, "if (state.substitutes.empty() ||", "if (!state.substitutes.empty() ||"),
     "seeds: a broker's mode is ignored": (BALANCER, "elections::enforcedTopicDefaults(settings.topicDefaults, image)", "settings.topicDefaults"),

@@ -92,7 +92,12 @@ bool QuarantineAudit::isSetAside(const std::string& topic, Batch batch) const {
 std::string QuarantineAudit::needlessCopy() const {
   for (const Copy& copy : copies()) {
     const NodeId leader = fleet_.metadata.latest().topic(copy.topic)->partition(0)->leader;
-    if (leader != kNoNode && lackedBy(leader, copy.topic, copy.batches).empty())
+    if (leader == kNoNode) continue;
+    // A truncation sets aside what the cluster has lost. That stays a loss after retention has passed those offsets.
+    const std::set<Batch> held =
+        batchesInFolder(*filesOfBroker(*fleet_.brokers.at(leader.value() - 1)), fmt::format("/data/{}-0", copy.topic));
+    if (copy.name.starts_with("truncated/") ? std::ranges::includes(held, copy.batches)
+                                            : lackedBy(leader, copy.topic, copy.batches).empty())
       return fmt::format("node {} keeps quarantine/{} with {} batches", copy.node, copy.name, copy.batches.size());
   }
   return "";
