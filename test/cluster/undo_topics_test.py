@@ -464,6 +464,7 @@ def test_a_leader_whose_disk_fails_during_the_restore_does_not_lead_with_an_empt
         finally:
             slow.repair()
         restoring.join()
+        assert eventually(lambda: cluster.describe(topic, follower)[0]["leader"] != 3, WITHIN)
         disk.repair()
         leader.stop()
         leader.start()
